@@ -290,6 +290,8 @@ static void open_watch(struct exchange *exchange, const struct kubesim_request *
 static void on_request(void *context, struct env_sim_call *call)
 {
     struct sim_server *server = context;
+    if (server->hooks.intercept && server->hooks.intercept(server->hooks.context, call))
+        return;
     struct exchange *exchange = xcalloc(1, sizeof(*exchange));
     exchange->server = server;
     exchange->call = call;

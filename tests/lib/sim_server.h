@@ -26,6 +26,8 @@ struct sim_server_hooks {
     void (*audited)(void *context, const char *line, size_t length);
     /* A mutating webhook (see kubesim.h). */
     void (*mutate_pod)(void *context, cJSON *object, const cJSON *old);
+    /* Sees each request first. Returns true if it has ended the call itself. */
+    bool (*intercept)(void *context, struct env_sim_call *call);
     void *context;
 };
 /* The same without a list of writes (sim_server_write_count() stays 0) and without a kubelet at first: hooks

@@ -198,8 +198,7 @@ static int let_go(struct adoption *adoption, const struct sight *sight, struct e
     if (r == 0)
         r = adoption_try_delete(adoption, KUBE_STATEFULSET, sight->set, &proof, err);
     if (r == -ERROR_CONFLICT) {
-        if (err)
-            error_free(STEAL(*err));
+        error_free(STEAL(*err));
         return 0;
     }
     if (r == 0 && adoption_is_outdated(adoption, sight))
@@ -476,7 +475,8 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
         {"4", xstrdup("neoset-controller adopts pods, PVCs and revisions")},
         {"5", xasprintf("unpause %sNeoSet %s", changes ? "and patch " : "", name)},
         {"patch", changes},
-        {"way back", xasprintf("neosetctl adopt --undo %s -n %s", name, adoption->wanted->server->namespace)},
+        {"way back", xasprintf("neosetctl adopt --undo %s -n %s%s", name, adoption->wanted->server->namespace,
+                               adoption->wanted->server->cluster_flags)},
     };
     struct plan_rows rows = {0};
     for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
@@ -619,8 +619,7 @@ static int run_turns(struct adoption *adoption, struct error **err)
         if (r == -ERROR_TIMED_OUT && ctl_session_is_over(&adoption->session))
             return out_of_time(adoption, err);
         if (r < 0) {
-            if (err)
-                *err = STEAL(own);
+            *err = STEAL(own);
             /* "Refused" promises that nothing was written. */
             return adoption->has_written ? -ERROR_FAILED : r;
         }
@@ -649,8 +648,7 @@ static int plan(struct adoption *adoption, struct error **err)
     int r = -ERROR_CONFLICT;
     /* Retry if the object changes between the read and the dry run. */
     for (int tries = 0; r == -ERROR_CONFLICT && tries < CONFLICTS_MAX; tries++) {
-        if (err)
-            error_free(STEAL(*err));
+        error_free(STEAL(*err));
         r = wanted->goes_back ? adoption_plan_back(adoption, err) : adoption_plan_there(adoption, err);
     }
     ctl_session_close(&adoption->session, "adopt", NULL, NULL);
@@ -659,6 +657,7 @@ static int plan(struct adoption *adoption, struct error **err)
 
 int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
 {
+    PRE(err);
     struct adoption adoption = {.wanted = wanted, .began_boot_us = env_boot_us(wanted->server->env)};
     struct kube_ref object = {KUBE_NEOSET, wanted->server->namespace, wanted->name};
     int r = plan(&adoption, err);

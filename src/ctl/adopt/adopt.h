@@ -30,5 +30,5 @@ struct ctl_adopt {
 
 /* Errors: -ERROR_NOT_FOUND; before the first write, -ERROR_REFUSED and others with every reason, also if the
  * user does not confirm; after it, -ERROR_FAILED; -ERROR_TIMED_OUT with what it was waiting for and the
- * command that resumes. */
+ * command that resumes. err must not be NULL. */
 int ctl_adopt(const struct ctl_adopt *adopt, struct error **err);

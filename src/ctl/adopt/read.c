@@ -22,7 +22,7 @@ static int get(const struct adoption *adoption, enum kube_resource resource, cJS
     int r = ctl_get(server, path, what, ret, &own);
     if (r == -ERROR_NOT_FOUND)
         return 0;
-    if (r < 0 && err)
+    if (r < 0)
         *err = STEAL(own);
     return r;
 }

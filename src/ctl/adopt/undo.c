@@ -236,8 +236,7 @@ static int let_go(struct adoption *adoption, const struct sight *sight, enum tur
     if (r == 0)
         r = cleanup_try_gate(adoption, sight, err);
     if (r == -ERROR_CONFLICT) {
-        if (err)
-            error_free(STEAL(*err));
+        error_free(STEAL(*err));
         return 0;
     }
     bool again = false;
@@ -298,9 +297,9 @@ int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct err
         return r;
     }
     adoption_delay_stop(adoption, !sight.neo || kube_object_is_deleting(sight.neo));
-    if (sight.set && kube_object_is_deleting(sight.set))
+    if (kube_object_is_deleting(sight.set))
         r = leaving(adoption, sight.set, &sight, ret, err);
-    else if (sight.neo && kube_object_is_deleting(sight.neo))
+    else if (kube_object_is_deleting(sight.neo))
         r = leaving(adoption, sight.neo, &sight, ret, err);
     else if (sight.neo && sight.set)
         r = drop_neoset(adoption, &sight, err);

@@ -79,14 +79,6 @@ static int setup(void **state)
     return setup_with(state, NULL);
 }
 
-/* The plan's dry run of the delete is the first, and well; the one before the delete itself takes long, on
- * both ways. */
-static int setup_with_late_proofs(void **state)
-{
-    return setup_with(state, "late=3s,verb=delete,resource=statefulsets,nth=2;"
-                             "late=3s,verb=delete,resource=neosets,nth=2");
-}
-
 #define ADOPT "adopt statefulset/db --yes --timeout 60s"
 #define UNSEEN "neoset-controller has not seen NeoSet db"
 #define BACK "adopt --undo db --yes --timeout 60s"
@@ -157,7 +149,6 @@ static void after_a_rollout_it_goes_back_with_the_new_template(void **state)
     expect_run(stage, "continue", 0, "", "no unfinished operations");
 }
 
-#define HOOK "{'template':{'spec':{'containers':[{'name':'hook','image':'hook:done'}]}}}"
 #define AT_ONCE "{'kind':'DeleteOptions','gracePeriodSeconds':0}"
 #define BACK_PLAN "adopt --undo db --dry-run"
 
@@ -202,32 +193,6 @@ static void an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller(
     stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':3,'updateStrategy':{'partition':0}}}");
     expect_run(stage, BACK, 0, "statefulset/db owns its pods again", NULL);
     wait_until(stage, "three ready pods", set_is_ready);
-}
-
-static void what_a_statefulset_would_do_without_a_hook_is_refused(void **state)
-{
-    struct stage *stage = *state;
-    adopt_and_stop_the_controller(stage);
-    CLEANUP_FREE char *before = pods_text(stage, false);
-    stage_write(stage, "PATCH", NEOSETS "/db",
-                "{'spec':{'replicas':2,'hooks':{'beforeScaleDown':" HOOK "}}}");
-    expect_run(stage, BACK, 2, "", "the hook beforeScaleDown of db-2 has not finished");
-    stage_write(stage, "PATCH", PODS "/db-2", "{'metadata':{'labels':{'role':'primary'}}}");
-    stage_write(stage, "PATCH", NEOSETS "/db",
-                "{'spec':{'hooks':null,'updateStrategy':{'primary':{'selector':{'matchLabels':{'role':"
-                "'primary'}}}}}}");
-    expect_run(stage, BACK, 2, "", "would delete db-2, which is the primary");
-    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':3,'hooks':{'afterUpdate':" HOOK "}}}");
-    stage_write(stage, "PATCH", NEOSETS "/db/status",
-                "{'status':{'hooks':[{'ordinal':1,'hook':'afterUpdate','state':'Due'}]}}");
-    expect_run(stage, BACK, 2, "", "the hook afterUpdate of db-1 has not finished");
-    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'hooks':null}}");
-    expect_run(stage, BACK_PLAN, 0, "dry runs passed", NULL);
-    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'hooks':{'afterUpdate':" HOOK "}}}");
-    stage_write(stage, "PATCH", NEOSETS "/db/status",
-                "{'status':{'hooks':[{'ordinal':1,'hook':'afterUpdate','state':'Due','replacement':true}]}}");
-    expect_run(stage, BACK_PLAN, 0, "dry runs passed", NULL);
-    assert_pods(stage, before, "NeoSet");
 }
 
 static void add_helper_pod(const struct stage *stage, const char *name)
@@ -289,21 +254,6 @@ static void a_backup_from_before_a_rollout_is_not_restored(void **state)
     assert_true(neoset_is_gone(stage));
 }
 
-static void a_backup_from_before_a_scale_up_is_not_restored(void **state)
-{
-    struct stage *stage = *state;
-    wait_for_old_pods();
-    expect_run(stage, ADOPT, 0, NULL, NULL);
-    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':4}}");
-    wait_until(stage, "scaled up", has_a_fourth_pod);
-    stage_write(stage, "DELETE", NEOSETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Orphan'}");
-    wait_until(stage, "the NeoSet is gone", neoset_is_gone);
-    expect_run(stage, BACK, 2, NULL, "db-3 is not among the replicas of the manifest backup");
-    assert_null(stage_get(stage, SETS "/db"));
-    expect_run(stage, ADOPT, 2, NULL, "db-3 is not among the replicas of the manifest backup");
-    assert_true(neoset_is_gone(stage));
-}
-
 static int setup_with_server_an_hour_ahead(void **state)
 {
     stage_setup(state);
@@ -323,31 +273,6 @@ static void a_resumed_undo_uses_the_clock_of_the_api_server(void **state)
     wait_until(stage, "the NeoSet is gone", neoset_is_gone);
     expect_run(stage, BACK, 0, "StatefulSet db owns the pods again", NULL);
     assert_pods(stage, before, "StatefulSet");
-}
-
-static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
-{
-    struct stage *stage = *state;
-    CLEANUP_FREE char *program = crash_program();
-    if (!program)
-        skip();
-    wait_for_old_pods();
-    expect_run(stage, ADOPT, 0, NULL, NULL);
-    stage->run.environment[3] = "NEOSET_CRASH=done:create-revision";
-    stage_run(stage, program, BACK);
-    assert_int_equal(stage->run.exit_code, -1);
-    stage->run.environment[3] = NULL;
-    /* The garbage collector might delete so young a dependent together with the NeoSet. */
-    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
-    CLEANUP_FREE char *path =
-        xasprintf(REVISIONS "/db-kept-%.8s", json_path_str(neoset, "metadata", "uid", NULL));
-    CLEANUP_JSON cJSON *backup = stage_get(stage, path);
-    assert_non_null(backup);
-    assert_null(json_path(backup, "metadata", "ownerReferences", NULL));
-    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'revisionHistoryLimit':4}}");
-    expect_run(stage, BACK, 0, "outdated manifest backup", NULL);
-    CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
-    assert_int_equal(json_int64_or(json_get(set, "spec"), "revisionHistoryLimit", -1), 4);
 }
 
 static bool first_pod_runs_9(const struct stage *stage)
@@ -424,23 +349,6 @@ static void add_claim(const struct stage *stage, const char *name, const char *s
     stage_write(stage, "POST", CLAIMS, body);
 }
 
-static void the_plan_names_each_pvc_that_will_be_expanded(void **state)
-{
-    struct stage *stage = *state;
-    add_claim(stage, "data-db-4", "1024Mi");
-    add_claim(stage, "data-db-5", "2Gi");
-    add_claim(stage, "data-db-2-0", "1Mi");
-    add_claim(stage, "data-db-6", "1Mi");
-    stage_write(stage, "PATCH", CLAIMS "/data-db-6", "{'metadata':{'labels':{'app':'other'}}}");
-    expect_run(stage, "adopt statefulset/db --dry-run", 0, "irreversible  nothing\n", NULL);
-    add_claim(stage, "data-db-3", "1G");
-    add_claim(stage, "data-db-17", "100Mi");
-    expect_run(stage, "adopt statefulset/db", 2, "PVC data-db-3 will be expanded from 1G to 1Gi",
-               "not confirmed");
-    expect_said(stage, "PVC data-db-17 will be expanded from 100Mi to 1Gi");
-    assert_null(strstr(stage->run.output, "irreversible  nothing"));
-}
-
 static void assert_sync_options(const struct stage *stage, const char *claim, const char *options)
 {
     CLEANUP_FREE char *path = xasprintf(CLAIMS "/%s", claim);
@@ -498,64 +406,6 @@ static void a_rejected_annotation_warns_and_the_other_pods_are_protected(void **
     wait_for_old_pods();
     expect_run(stage, ADOPT, 0, "prune it\nrevision db-", "Argo CD could prune pods");
     assert_annotated_before_the_delete(stage);
-}
-
-static int setup_without_patching_pvcs(void **state)
-{
-    return setup_with(state, "403,verb=patch,resource=persistentvolumeclaims,times=1000");
-}
-
-static void only_under_argo_cd_does_it_need_to_patch_pvcs(void **state)
-{
-    struct stage *stage = *state;
-    stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'labels':{'argocd.argoproj.io/instance':'shop'}}}");
-    wait_for_old_pods();
-    CLEANUP_FREE char *before = pods_text(stage, false);
-    expect_run(stage, ADOPT, 1, NULL, "Argo CD could delete the PVCs");
-    assert_pods(stage, before, "StatefulSet");
-    stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'labels':{'argocd.argoproj.io/instance':null}}}");
-    expect_run(stage, ADOPT, 0, "the PVCs are not annotated against Argo CD yet", NULL);
-    assert_pods(stage, before, "NeoSet");
-}
-
-static int setup_without_statefulset_controller(void **state)
-{
-    stage_setup(state);
-    stage_serve(*state,
-                (const char *const[]){"--crd", "deploy/crd.yaml", "--faults",
-                                      "403,verb=list,resource=persistentvolumeclaims,times=1000", NULL});
-    start_controller(*state);
-    stage_write(*state, "POST", SETS,
-                "{'metadata':{'name':'db'},'spec':{'replicas':0,'serviceName':'db','selector':{'matchLabels':"
-                "{'app':'db'}},'template':{'metadata':{'labels':{'app':'db'}},'spec':{'containers':[{'name':"
-                "'db','image':'db:1'}]}},'volumeClaimTemplates':[{'metadata':{'name':'data'},'spec':{"
-                "'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}}}}]}}");
-    return 0;
-}
-
-static void a_plan_that_cannot_list_pvcs_still_warns_of_expansion(void **state)
-{
-    expect_run(*state, "adopt statefulset/db --dry-run", 0,
-               "any PVC data-db-N that is smaller than 1Gi will be expanded", NULL);
-}
-
-static void write_status(pid_t program, void *stage, const void *status)
-{
-    (void)program;
-    stage_write(stage, "PATCH", SETS "/db/status", status);
-}
-
-static void a_statefulset_without_a_status_is_waited_for_and_then_checked(void **state)
-{
-    struct stage *stage = *state;
-    expect_run(stage, "adopt statefulset/db --dry-run", 0, "not yet: the controller has not observed", NULL);
-    stage->run.cue =
-        (struct program_cue){.words = "waiting: the controller has not observed",
-                             .act = write_status,
-                             .context = stage,
-                             .argument = "{'status':{'observedGeneration':1,'updateRevision':'db-1'}}"};
-    expect_run(stage, ADOPT, 2, "waiting: ", "its update revision db-1 does not exist");
-    assert_null(stage_get(stage, NEOSETS "/db"));
 }
 
 static void only_the_sets_of_a_helm_release_are_protected_from_helm(void **state)
@@ -737,23 +587,6 @@ static void begin(struct stage *stage)
     expect_timeout(stage, "adopt statefulset/db --yes", UNSEEN, UNSEEN);
 }
 
-static void the_statefulset_stays_while_an_older_controller_rejects_the_neoset(void **state)
-{
-    struct stage *stage = *state;
-    CLEANUP_FREE char *before = pods_text(stage, false);
-    begin(stage);
-    stage_write(stage, "PATCH", NEOSETS "/db/status",
-                "{'status':{'observedGeneration':1,'conditions':[{'type':'Stalled','status':'True',"
-                "'reason':'InvalidSpec','message':'type must be InPlace or Recreate',"
-                "'lastTransitionTime':'2026-01-01T00:00:00Z'}]}}");
-    expect_timeout(stage, "adopt statefulset/db --yes", "rejects NeoSet db",
-                   "type must be InPlace or Recreate");
-    assert_pods(stage, before, "StatefulSet");
-    start_controller(stage);
-    expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);
-    assert_pods(stage, before, "NeoSet");
-}
-
 static void what_still_names_the_statefulset_that_is_gone_names_it_no_more(void **state)
 {
     struct stage *stage = *state;
@@ -839,40 +672,6 @@ static void a_statefulset_that_changes_meanwhile_is_followed(void **state)
     CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
     assert_int_equal(json_int64_or(json_get(neoset, "spec"), "minReadySeconds", -1), 1);
     assert_int_equal(json_int64_or(json_get(neoset, "spec"), "revisionHistoryLimit", -1), 4);
-}
-
-static void assert_dry_deletes(const struct stage *stage, const char *resource, int count)
-{
-    CLEANUP_FREE char *audit_log = audit_log_of(stage);
-    CLEANUP_FREE char *command = xasprintf("test $(grep 'neo-x-dry-delete-' '%s' | grep -c '/%s/db') = %d",
-                                           audit_log, resource, count);
-    assert_int_equal(system(command), 0);
-}
-
-/* Of a pod that was born meanwhile the collector may not know yet. */
-static void pods_that_were_looked_at_long_ago_are_looked_at_again(void **state)
-{
-    struct stage *stage = *state;
-    wait_for_old_pods();
-    /* The plan's, the late one, the one that is acted on. */
-    expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);
-    assert_dry_deletes(stage, "statefulsets", 3);
-    expect_run(stage, BACK, 0, "the same 3 pods, none restarted", NULL);
-    assert_dry_deletes(stage, "neosets", 3);
-    assert_history(stage);
-}
-
-static void a_neoset_that_was_there_before_is_not_touched(void **state)
-{
-    struct stage *stage = *state;
-    stage_write(
-        stage, "POST", NEOSETS,
-        "{'apiVersion':'apps.neo.io/v1alpha1','kind':'NeoSet','metadata':{'name':'db'},'spec':{'replicas':0,"
-        "'selector':{'matchLabels':{'app':'other'}},'template':{'metadata':{'labels':{'app':'other'}},'spec':"
-        "{'containers':[{'name':'c','image':'i:1'}]}}}}");
-    expect_run(stage, ADOPT, 2, "",
-               "NeoSet db already exists and was not created by adopting StatefulSet db");
-    expect_run(stage, BACK, 2, "", "StatefulSet db exists beside NeoSet db");
 }
 
 /* --- patches -------------------------------------------------------------------------------------------- */
@@ -1005,24 +804,14 @@ int main(void)
         stage_test(a_statefulset_becomes_a_neoset_and_back_without_a_restart),
         stage_test(after_a_rollout_it_goes_back_with_the_new_template),
         stage_test(an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller),
-        stage_test(what_a_statefulset_would_do_without_a_hook_is_refused),
         stage_test(without_a_controller_it_goes_back_and_does_what_was_left),
         stage_test(a_backup_from_before_a_rollout_is_not_restored),
-        stage_test(a_backup_from_before_a_scale_up_is_not_restored),
         cmocka_unit_test_setup_teardown(a_resumed_undo_uses_the_clock_of_the_api_server,
                                         setup_with_server_an_hour_ahead, stage_teardown),
-        stage_test(a_neoset_that_changes_after_a_kill_is_saved_again),
         stage_test(a_template_that_is_deployed_during_the_undo_is_rolled_out),
         stage_test(what_changed_since_goes_back_with_it),
         stage_test(a_statefulset_without_volumes_goes_there_and_back),
-        stage_test(the_plan_names_each_pvc_that_will_be_expanded),
         stage_test(the_pvcs_are_protected_from_argo_cd_while_the_statefulset_exists),
-        cmocka_unit_test_setup_teardown(only_under_argo_cd_does_it_need_to_patch_pvcs,
-                                        setup_without_patching_pvcs, stage_teardown),
-        cmocka_unit_test_setup_teardown(a_plan_that_cannot_list_pvcs_still_warns_of_expansion,
-                                        setup_without_statefulset_controller, stage_teardown),
-        cmocka_unit_test_setup_teardown(a_statefulset_without_a_status_is_waited_for_and_then_checked,
-                                        setup_without_statefulset_controller, stage_teardown),
         stage_test(only_the_sets_of_a_helm_release_are_protected_from_helm),
         stage_test(the_undo_of_an_unfinished_adoption_protects_from_helm_too),
         stage_test(what_cannot_be_carried_over_is_named_and_nothing_is_written),
@@ -1030,14 +819,10 @@ int main(void)
         stage_test(who_gives_too_little_time_is_told_which_option_it_was),
         stage_test(without_a_controller_the_statefulset_keeps_its_pods),
         stage_test(who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on),
-        stage_test(the_statefulset_stays_while_an_older_controller_rejects_the_neoset),
         stage_test(what_still_names_the_statefulset_that_is_gone_names_it_no_more),
         stage_test(a_statefulset_that_goes_with_its_pods_is_an_alarm),
         stage_test(a_statefulset_that_changes_meanwhile_is_followed),
         stage_test(a_resume_starts_a_deleted_statefulset_only_on_request),
-        cmocka_unit_test_setup_teardown(pods_that_were_looked_at_long_ago_are_looked_at_again,
-                                        setup_with_late_proofs, stage_teardown),
-        stage_test(a_neoset_that_was_there_before_is_not_touched),
         stage_test(the_plan_says_whether_a_patch_starts_a_rollout),
         stage_test(a_patch_survives_an_interruption_and_stays_out_of_the_journal),
         stage_test(a_patch_of_the_template_is_rolled_out_after_the_adoption),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * When `neosetctl replace` may delete a pod's PVCs. tests/e2e/replace runs the command. */
+ * When `neosetctl replace` may delete a pod's PVCs. test_replace.c runs the command. */
 #include "base/time_text.h"
 #include "ctl/replace/rules.h"
 
@@ -77,7 +77,7 @@ static struct replacement replacement_of(const cJSON *world, struct set_view *se
                                 .budgets = json_get(world, "budgets"),
                                 .standings = standings,
                                 .others_have_data = json_bool_or(world, "confirmed", false),
-                                .name = "db-2",
+                                .name = json_str(world, "name") ?: "db-2",
                                 .now_us = 1000 * US_PER_S};
 }
 
@@ -107,6 +107,10 @@ static struct replacement replacement_of(const cJSON *world, struct set_view *se
 #define TOO_SMALL "'claims.2.spec.resources.requests.storage':'1Gi'"
 #define BOUND "'claims.2.spec.volumeName':'pv'"
 #define OLD_CLASS "'claims.2.spec.storageClassName':'old'"
+#define RENAMED(name) "'claims.1." DELETED ",'claims.1.metadata.name':" name
+#define SECOND_TEMPLATE                                                                                      \
+    "'set.spec.volumeClaimTemplates':[{'metadata':{'name':'log'}},{'metadata':{'name':'data'}," CLAIM_SPEC   \
+    "}]"
 #define MAY_BE_SMALLER "'set.spec.newVolumesMayBeSmaller':true"
 
 static void each_refusal_names_its_cause(void **state)
@@ -122,6 +126,7 @@ static void each_refusal_names_its_cause(void **state)
         {"'set.spec.replicas':2", "not one of the 2 replicas"},
         {"'set.spec.replicas':1,'set.spec.ordinals':{'start':2}", "only replica"},
         {"'set.metadata.annotations':{'apps.neo.io/adopts':'x'}", "adoption"},
+        {"'name':'db'", "not one of the 3 replicas"},
         {"'away':'it stopped'", "no neoset-controller is active"},
         {"'set.metadata.generation':3", "newest spec"},
         {CONDITION("Stalled", "InvalidSpec"), "stalled"},
@@ -166,6 +171,19 @@ static void each_refusal_names_its_cause(void **state)
         {"'claims.1." DELETED, "neosetctl replace db-1 -n shop"},
         {"'claims.1.status':{'phase':'Lost'}", "data-db-1 has lost its volume"},
         {"'claims.2.status':{'phase':'Lost'}", NULL},
+        {RENAMED("null"), NULL},
+        {RENAMED("'logs-db-1'"), NULL},
+        {RENAMED("'data-db-x'"), NULL},
+        {RENAMED("'data-db-2-1'"), NULL},
+        {RENAMED("'data-ab-1'"), NULL},
+        {RENAMED("'data-db-3'"), NULL},
+        {"'name':'db-0','pods.0.metadata.labels.role':'replica','pods.1.metadata.labels.role':'primary','"
+         "claims.2." DELETED,
+         "replace db-2"},
+        {"'set.spec.replicas':2,'set.spec.ordinals':{'start':1}", "no other pod is labelled"},
+        {"'set.spec.replicas':2,'set.spec.ordinals':{'start':1},'pods.1.metadata.labels.role':'primary'"
+         "," FAILING("0"),
+         NULL},
         {CRASHED("1"), "db-1 has crashed"},
         {"'set.status.availableReplicas':2", "counts only 2"},
         {"'set.status.availableReplicas':2," FAILING("2"), NULL},
@@ -175,6 +193,9 @@ static void each_refusal_names_its_cause(void **state)
 
         {TWO_DOWN, "--others-have-data"},
         {TWO_DOWN "," CONFIRMED, NULL},
+        {TWO_DOWN "," CONFIRMED ",'claims.1.metadata.name':'data-db-3','claims.1.status':{'phase':'Lost'}",
+         NULL},
+        {TWO_DOWN "," CONFIRMED "," CRASHED("4"), "every other pod must be available"},
         {TWO_DOWN "," CONFIRMED ",'set.status.availableReplicas':2", "counts only 2"},
         {TWO_DOWN "," CONFIRMED "," FAILING("4"), "every other pod must be available"},
         {TWO_DOWN "," CONFIRMED ",'set.spec.replicas':4", "every other pod must be available"},
@@ -199,6 +220,12 @@ static void each_refusal_names_its_cause(void **state)
         {"'claims.2.metadata.ownerReferences':[{'kind':'A','name':'x','uid':'x'}]", NULL},
         {"'claims':[" CLAIM("0") "," CLAIM("1") "]", NULL},
         {"'claims.2.metadata.labels.app':'web'", "lacks the NeoSet's labels"},
+        {"'set.spec.selector.matchLabels.tier':'a'", "--overwrite tier=a"},
+        {"'set.spec.selector.matchLabels.app':1", NULL},
+        {SECOND_TEMPLATE "," EXPANDED, "would be smaller"},
+        {SECOND_TEMPLATE ",'claims.1." DELETED, "is being deleted too"},
+        {TOO_SMALL, NULL},
+        {"'set.spec.volumeClaimTemplates.0.metadata':{}", NULL},
         {NO_LABELS, NULL},
         {NO_LABELS "," MISSING, "neither a pod nor a label"},
         {NO_LABELS "," MISSING ",'claims.2." DELETED, NULL},
@@ -241,6 +268,10 @@ static void only_a_pod_that_counts_as_down_is_deleted_past_its_budget(void **sta
         {HELD ",'budgets':[" OWN_ENTRY "]," SELECTS("{'matchExpressions':[{'key':'a','operator':'Exists'}]}"),
          false},
         {HELD, false},
+        {HELD ",'budgets':[" OWN_ENTRY "]," MISSING, false},
+        {HELD ",'budgets':[" OWN_ENTRY "],'set.status.hooks':[]", false},
+        {HELD ",'budgets':[" BUDGET("other", "'currentHealthy':3") "," OWN_ENTRY "]", false},
+        {HELD ",'budgets':[{}," OWN_ENTRY "]", true},
         {"'budgets':[" OWN_ENTRY "]", false},
         {TWO_DOWN "," CONFIRMED ",'budgets':[" BUDGET("db", "'currentHealthy':1") "]", true},
         {TWO_DOWN ",'budgets':[" BUDGET("db", "'currentHealthy':1") "]", false},
@@ -256,6 +287,23 @@ static void only_a_pod_that_counts_as_down_is_deleted_past_its_budget(void **sta
     }
 }
 
+static void the_new_pod_is_available_once_the_controller_agrees(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"", "available"},
+        {FAILING("2"), "is not Ready"},
+        {FAILING("2") ",'set.status.availableReplicas':1", "is not Ready"},
+        {"'set.status.availableReplicas':2", "is not counted as available yet"}};
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *world = world_with(cases[i][0]);
+        struct set_view set;
+        CLEANUP_STANDINGS struct standings standings;
+        struct replacement replacement = replacement_of(world, &set, &standings);
+        assert_string_equal(replacement_unavailable(&replacement) ?: "available", cases[i][1]);
+    }
+}
+
 static void assert_differences(const char *edits, const char *expected)
 {
     CLEANUP_JSON cJSON *world = world_with(edits), *wanted = parse(expected);
@@ -266,6 +314,9 @@ static void assert_differences(const char *edits, const char *expected)
     CLEANUP_FREE char *found_text = json_print(found), *wanted_text = json_print(wanted);
     assert_string_equal(found_text, wanted_text);
 }
+
+#define CAPACITY(size) "'claims.2.status':{'capacity':{'storage':'" size "'}}"
+#define LAST_HAS(text) "[{'name':'data-db-2','pod':'db-2','has':'" text "','template':'class slow, 4Gi'}]"
 
 static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
 {
@@ -283,6 +334,16 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
         "'claims.0.spec.resources.requests.storage':'5Gi'",
         "[{'name':'data-db-0','pod':'db-0','has':'class slow, 5Gi','template':'class slow, 4Gi'}]");
     assert_differences("'claims.0.spec.volumeAttributesClassName':'gold'", "[]");
+    assert_differences("'set.spec.volumeClaimTemplates.0.spec.volumeAttributesClassName':''", "[]");
+    assert_differences(TOO_SMALL "," CAPACITY("4Gi"), "[]");
+    assert_differences(TOO_SMALL "," CAPACITY("3Gi"), LAST_HAS("class slow, 1Gi"));
+    assert_differences(TOO_SMALL "," CAPACITY("4Gi") "," OLD_CLASS, LAST_HAS("class old, 1Gi"));
+    assert_differences(EXPANDED "," CAPACITY("50Gi"), LAST_HAS("class slow, 50Gi"));
+    assert_differences("'claims.2.metadata.annotations':{'volume.beta.kubernetes.io/storage-class':'old'}",
+                       LAST_HAS("class old, 4Gi"));
+    assert_differences("'claims.2.spec.storageClassName':null", LAST_HAS("4Gi"));
+    assert_differences("'claims.2.spec':{}", LAST_HAS("no size"));
+    assert_differences("'claims.2.spec':{'storageClassName':''}", LAST_HAS("no class, no size"));
 }
 
 static void another_attributes_class_needs_only_a_patch(void **state)
@@ -299,6 +360,8 @@ static void another_attributes_class_needs_only_a_patch(void **state)
     assert_string_equal(json_str(found->child, "has"), "class slow, 4Gi, no attributes class");
     assert_true(str_starts_with(json_str(found->child, "patch"), "kubectl patch pvc data-db-1 -n "));
     assert_null(json_get(found->child->next, "patch"));
+    assert_true(json_bool_or(found->child, "patch_only", false));
+    assert_string_equal(json_str(found->child, "template"), "class slow, 4Gi, attributes class gold");
 }
 
 static void a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind(void **state)
@@ -309,6 +372,8 @@ static void a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind(void *
         bool is_due;
     } cases[] = {
         {BOUND, "class old, 4Gi", false},
+        {"", "class old, 4Gi", false},
+        {TOO_SMALL, "class slow, 4Gi", true},
         {OLD_CLASS, "class slow, 4Gi", true},
         {BOUND "," OLD_CLASS, "class old, 4Gi", true},
         {BOUND "," OLD_CLASS, NULL, true},
@@ -336,6 +401,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_refusal_names_its_cause),
+        cmocka_unit_test(the_new_pod_is_available_once_the_controller_agrees),
         cmocka_unit_test(a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind),
         cmocka_unit_test(only_a_pod_that_counts_as_down_is_deleted_past_its_budget),
         cmocka_unit_test(only_a_class_or_size_of_a_desired_pod_differs),

@@ -28,10 +28,15 @@ static void respond(void *context, struct env_sim_call *call)
 {
     CLEANUP_FREE char *path = xstrndup(call->path, strcspn(call->path, "?"));
     const cJSON *response = json_get(context, path);
-    int status = !response ? 404 : cJSON_IsNumber(response) ? response->valueint : 200;
+    int status = !response || cJSON_IsNull(response) ? 404
+                 : cJSON_IsNumber(response)          ? response->valueint
+                                                     : 200;
+    const char *name =
+        cJSON_IsNumber(response) ? "" : "x"; /* a 404 without one: the resource is not served */
     CLEANUP_FREE char *body =
-        status == 200 ? json_print(response)
-                      : xasprintf("{\"kind\":\"Status\",\"code\":%d,\"details\":{\"name\":\"x\"}}", status);
+        status == 200
+            ? json_print(response)
+            : xasprintf("{\"kind\":\"Status\",\"code\":%d,\"details\":{\"name\":\"%s\"}}", status, name);
     env_sim_http_answer(call, status, NULL, 0, body, strlen(body));
 }
 
@@ -116,6 +121,9 @@ static void a_data_source_must_be_able_to_fill_the_pvc(void **state)
         {"dataSource: {kind: PersistentVolumeClaim}", "", ALLOWED, ""},
         {"dataSource: {name: origin}", "", ALLOWED, ""},
         {CLONE, ORIGIN BOUND("", "4Gi"), ALLOWED, "starts with the data of PersistentVolumeClaim origin"},
+        {CLONE, ORIGIN BOUND("", "3Gi"), ALLOWED, "starts with"},
+        {"dataSourceRef: {kind: PersistentVolumeClaim, name: origin, namespace: ''}", ORIGIN BOUND("", "4Gi"),
+         ALLOWED, "starts with"},
         {CLONE, "", REFUSED, "origin, does not exist"},
         {CLONE, ORIGIN "403", ERROR_FORBIDDEN, "cannot be checked"},
         {CLONE, "/api/v1: 403," ORIGIN BOUND("", "4Gi"), ERROR_FORBIDDEN, "cannot be checked"},
@@ -137,6 +145,10 @@ static void a_data_source_must_be_able_to_fill_the_pvc(void **state)
         {RESTORE, MONDAY("readyToUse: true, restoreSize: 5Gi"), REFUSED, "is larger than the new PVC"},
         {RESTORE, STORED_BY("ours"), ALLOWED, "starts with"},
         {RESTORE, STORED_BY("theirs"), REFUSED, "another storage driver"},
+        {RESTORE, MONDAY(""), REFUSED, "is not ready to use"},
+        {RESTORE "," CLONE, ORIGIN BOUND("", "4Gi"), REFUSED, "monday, does not exist"},
+        {RESTORE, SNAPSHOTS "/v2: {resources: [{kind: VolumeSnapshot, name: ''}]}", REFUSED,
+         "does not exist"},
         {RESTORE, SNAPSHOTS ": 404", REFUSED, "monday, does not exist"},
         {RESTORE, SNAPSHOTS ": 403", ERROR_FORBIDDEN, "cannot be checked"},
         {RESTORE, SNAPSHOTS "/v2: {resources: []}", REFUSED, "monday, does not exist"},
@@ -160,6 +172,8 @@ static void an_attributes_class_must_exist_for_the_driver(void **state)
         {TUNED, GOLD "{driverName: ours}", ALLOWED, ""},
         {TUNED, GOLD "{driverName: theirs}", REFUSED, "is for the driver theirs"},
         {TUNED, "", REFUSED, "there is no VolumeAttributesClass gold"},
+        {TUNED, GOLD "404", REFUSED, "there is no VolumeAttributesClass gold"},
+        {TUNED, STORAGE ": {}," GOLD "{driverName: ours}", ALLOWED, ""},
         {TUNED, GOLD "403", ALLOWED, "you may not check that the VolumeAttributesClass gold exists"},
     };
     check_rows(rows, ARRAY_SIZE(rows));
@@ -203,7 +217,14 @@ static void without_a_provisioner_a_free_volume_must_suit(void **state)
         {"storageClassName: ''", FREE, REFUSED, "there is no StorageClass for the claim template"},
         {"storageClassName: fsat", VOLUMES "403", ALLOWED, "you may not check"},
         {"storageClassName: hidden", "", ALLOWED, NONE},
-        {LOCAL, FREE "," STORAGE "/v1/storageclasses/local: 404", ALLOWED, FOUND},
+        {LOCAL, FREE "," STORAGE "/v1/storageclasses/local: null", ALLOWED, FOUND},
+        {"storageClassName: null", FREE, REFUSED, "there is no StorageClass for the claim template"},
+        {"", FREE, ALLOWED, ""},
+        {"selector: {}", "", ALLOWED, ""},
+        {LOCAL, VOLUMES "{kind: List, metadata: {}, items: [{}]}", ALLOWED, NONE},
+        {LOCAL ", resources: {requests: {storage: 3Gi}}", FREE, ALLOWED, FOUND},
+        {LOCAL ", accessModes: [ReadWriteOnce, ReadWriteMany]", FREE, ALLOWED, NONE},
+        {LOCAL, VOLUME("", ", volumeMode: Filesystem", "Available"), ALLOWED, FOUND},
 
         {LOCAL "," PICKS("ssd"), FREE, ALLOWED, FOUND},
         {LOCAL "," PICKS("hdd"), FREE, REFUSED, "There is none of its class"},

@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What `neosetctl replace` deletes, and when it stops. test_replace_rules.c has the refusals that follow from
+ * the objects alone, and tests/e2e/replace what needs a real API server. */
+#include "ctl/replace/replace.h"
+
+#include "command_table.h"
+#include "ctl/write.h"
+
+#define TEMPLATES(data, log)                                                                                 \
+    "volumeClaimTemplates: [" CLAIM_TEMPLATE("data", data) ", " CLAIM_TEMPLATE("log", log) "]"
+#define CREATE_DB CREATE_NEOSET "spec: {replicas: 2, " SET_SPEC ", " TEMPLATES("std", "std") "};"
+static int replace_or_pause(struct ctl_server *server, const struct options *options, int64_t limit_us,
+                            struct out *out, struct error **err)
+{
+    enum ctl_written written = CTL_ALREADY;
+    return str_equal(option_command_name(options), "pause")
+               ? ctl_write_pause(server, "db", true, &written, err)
+               : ctl_replace(server, options, limit_us, out, err);
+}
+static const struct table table = {replace_or_pause,
+                                   "create class/std provisioner: x;" CREATE_DB "controller on; wait 10"};
+
+#define REPLACE "run replace db-1 --yes"
+#define BRIEFLY REPLACE " --timeout 10"
+#define ASK "run replace db-1"
+#define RELABEL "patch pvc/log-db-1 metadata: {labels: {app: web}}"
+
+#define DATA "delete pvc/data-db-1; "
+#define LOG "delete pvc/log-db-1; "
+#define EVICT "evict pod/db-1; "
+#define ALL DATA LOG EVICT
+#define HALF_DONE "A PVC of db-1 is already deleted|journal: open."
+
+static void only_the_pod_and_its_pvcs_are_deleted(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {REPLACE "; show neoset", DONE, ALL,
+         "persistentvolumeclaim/log-db-1 deleted\npod/db-1 evicted\n|waiting: the old PVC data-db-1 is "
+         "terminating|db-1 is available with new PVCs|\"availableReplicas\":2|journal: completed.|3 pods and "
+         "PVCs|!nothing was written|!Resuming"},
+        {"run replace pod/db-1 --dry-run", DONE, "",
+         "delete   PVC log-db-1*nothing was written (--dry-run)|!journal"},
+        {REPLACE " --dry-run", DONE, "", "nothing was written"},
+        {"run replace db --yes", ERROR_USAGE, "", "takes one pod"},
+        {"run replace neoset/db-1 --yes", ERROR_USAGE, "", "takes one pod"},
+        {"run replace nothing/db-1 --yes", ERROR_USAGE, "", "takes one pod"},
+        {"run replace other-1 --yes", ERROR_NOT_FOUND, "", "no NeoSet other"},
+        {"run replace db-2 --dry-run", REFUSED, "", "not one of the 2 replicas|!(--dry-run)"},
+        {RELABEL ";" ASK, REFUSED, "", "lacks the NeoSet's labels|!delete   PVC"},
+        {"delete class/std;" REPLACE, REFUSED, "", "there is no StorageClass std"},
+        {LEASE("") REPLACE, REFUSED, "", "no neoset-controller is active"},
+        {"create node/lost; from list pod: respond spec: {nodeName: lost};" REPLACE, REFUSED, "",
+         "its node lost is not Ready"},
+        {"home damaged;" REPLACE " --dry-run", FAILED, "", "journal"},
+        {"home damaged;" REPLACE " --again", ERROR_UNSUPPORTED, "", "delete   PVC*journal"},
+        {"controller off; delete pod/db-1; delete pvc/data-db-1; delete pvc/log-db-1; wait 5;" REPLACE,
+         REFUSED, "", "has no PVC to delete"},
+        /* A pod that is missing, terminating or without a node keeps no PVC. */
+        {"controller off; delete pod/db-1; delete pvc/data-db-1; wait 5;" BRIEFLY, TIMED_OUT, LOG,
+         "timed out: db-1 does not exist"},
+        {HOLD("pod/db-1") "; delete pod/db-1;" BRIEFLY, TIMED_OUT, DATA LOG, "timed out: "},
+        {"from list pod: respond spec: {nodeName: ''};" BRIEFLY, TIMED_OUT, DATA LOG,
+         "timed out: the old PVC|!waiting*waiting"},
+        {"from list pvc: respond metadata: {resourceVersion: '0'};" REPLACE, FAILED, "",
+         "without a UID or version"},
+        {"from list pod: respond metadata: {uid: null}; from get pod*: respond metadata: {uid: "
+         "null};" REPLACE,
+         FAILED, DATA LOG, "without a UID"},
+        {"from list pvc: respond metadata: {uid: null};" REPLACE, REFUSED, "", "has no PVC to delete"},
+        {"from get neoset: respond spec: {volumeClaimTemplates: [" CLAIM_TEMPLATE(
+             "data", "std") ", {}]}; at delete*: reject 403;" REPLACE,
+         ERROR_FORBIDDEN, "delete pvc/data-db-1 403; ", ""},
+        {"from get neoset: respond metadata: {uid: null};" REPLACE, REFUSED, "", "does not belong"},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+#define PREVIEW "run replace db-1 --dry-run"
+#define OVER_QUOTA "from dry create pvc: reject 403 exceeded quota: q;"
+
+static void nothing_is_deleted_that_cannot_be_recreated(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {PREVIEW, DONE, "",
+         "its data is destroyed|evict    pod db-1|Ready does not show|!terminating|!may not check"},
+        {"from get */persistentvolumes/*: respond spec: {persistentVolumeReclaimPolicy: Retain};" PREVIEW,
+         DONE, "", "its data is kept|!destroyed"},
+        {"from get */persistentvolumes/*: reject 403;" PREVIEW, DONE, "",
+         "assume that its data is destroyed"},
+        {"from list pvc: respond spec: {volumeName: null};" PREVIEW, DONE, "", "it has no volume"},
+        {"from list pvc: respond spec: {volumeName: ''};" PREVIEW, DONE, "", "it has no volume"},
+        {"from get neoset: respond spec: {hooks: {afterUpdate: {afterReplacement: true}}};" PREVIEW, DONE, "",
+         "!Ready does not show"},
+        {"from dry create pvc: respond spec: {storageClassName: other};" REPLACE, REFUSED, "",
+         "(class other|no StorageClass other|!evict|!warning"},
+        /* The old PVC makes room for an equal one. */
+        {OVER_QUOTA PREVIEW, DONE, "", "create   PVC log-db-1 (class std, 1Gi)"},
+        {OVER_QUOTA "from list pvc: respond spec: {storageClassName: old};" REPLACE, ERROR_FORBIDDEN, "",
+         "room for the old and the new PVC"},
+        {OVER_QUOTA "from get neoset: respond spec: {" TEMPLATES("null", "null") "};" PREVIEW, DONE, "", ""},
+        {OVER_QUOTA "from get neoset: respond spec: {" TEMPLATES(
+             "null", "null") "}; from list pvc: respond spec: {storageClassName: null};" REPLACE,
+         REFUSED, "", "no StorageClass"},
+        {"from dry create pod: reject 422;" REPLACE, ERROR_INVALID, "", "the pod could not be created again"},
+        {"from dry create pod: reject 403 exceeded quota: q, requested: pods=1, used: pods=2, limited: "
+         "pods=2;" PREVIEW,
+         DONE, "", ""},
+        {"from dry create pod: reject 403 exceeded quota: q, requested: pods=1, used: pods=2, limited: "
+         "pods=1;" REPLACE,
+         ERROR_FORBIDDEN, "", "could not be created again"},
+        {"from dry create pod: reject 403 pods is forbidden: User \\\"a\\\" cannot create;" PREVIEW, DONE, "",
+         "you may not check that the new pod"},
+        {"from get neoset: respond spec: {template: null};" PREVIEW, DONE, "", ""},
+        {"from get neoset: respond metadata: {namespace: null};" REPLACE, ERROR_INVALID, "", "is invalid"},
+        {"at dry evict*: reject 409;" PREVIEW, DONE, "", ""},
+        {"from dry evict*: reject 500 more than one PodDisruptionBudget;" REPLACE, REFUSED, "",
+         "more than one"},
+        {"delete pvc/data-db-1; delete pvc/log-db-1; at dry evict*: reject 429;" REPLACE, DONE, EVICT, ""},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+#define AT_THE_PROMPT(change) "type db-1; at dry evict* > *: " change ";" ASK
+/* That adds only a warning to the preview. */
+#define STOP_PROVISIONING "delete class/std & create class/std provisioner: kubernetes.io/no-provisioner"
+
+static void only_the_pods_name_confirms_what_was_shown(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {ASK, REFUSED, "", "confirm with --yes"},
+        {"type yes;" ASK, REFUSED, "", "the answer was not db-1"},
+        {"type db-10;" ASK, REFUSED, "", "the answer was not db-1"},
+        {"type \x04;" ASK, REFUSED, "", "the answer was not db-1"},
+        {"type db-1;" ASK, DONE, ALL, "available with new PVCs|!Replace db-1*Replace db-1"},
+        {AT_THE_PROMPT(RELABEL), REFUSED, "", "lacks the NeoSet's labels|!journal"},
+        {AT_THE_PROMPT("delete class/std"), REFUSED, "", "there is no StorageClass std"},
+        {AT_THE_PROMPT("delete neoset"), ERROR_NOT_FOUND, "", "no NeoSet db"},
+        {AT_THE_PROMPT(STOP_PROVISIONING), REFUSED, "", "what was shown has changed"},
+        {"delete pvc/log-db-1;" AT_THE_PROMPT(STOP_PROVISIONING) " --timeout 1", TIMED_OUT, DATA EVICT, ""},
+        {"delete pvc/data-db-1; delete pvc/log-db-1;" ASK, REFUSED, "", "confirm with --yes"},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+#define ROLE(pod, role) "patch pod/" pod " metadata: {labels: {role: " role "}}"
+#define WITH_PRIMARY                                                                                         \
+    ROLE("db-0", "primary")                                                                                  \
+    "; patch neoset spec: {updateStrategy: {primary: {selector: {matchLabels: {role: primary}}}}}; wait 1;"
+#define FAILOVER ROLE("db-0", "replica") " & " ROLE("db-1", "primary")
+#define LAST_DRY_RUN "delete pvc/log* > dry evict*"
+
+static void each_write_passes_the_checks_again(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {WITH_PRIMARY "at dry evict*: " FAILOVER ";" REPLACE, REFUSED, "",
+         "labelled as the primary|!already deleted"},
+        {WITH_PRIMARY "at delete pvc/data*: " FAILOVER ";" REPLACE, FAILED, DATA,
+         "labelled as the primary|" HALF_DONE},
+        {WITH_PRIMARY "at delete pvc/log*: " FAILOVER ";" REPLACE, FAILED, DATA LOG,
+         "labelled as the primary|" HALF_DONE},
+        {WITH_PRIMARY "at get pod/db-1: " FAILOVER ";" REPLACE, FAILED, DATA LOG, "labelled as the primary"},
+        {WITH_PRIMARY "at evict*: " FAILOVER ";" REPLACE, FAILED, DATA LOG "evict pod/db-1 409; ",
+         "labelled as the primary|!evicted\n"},
+        {"at delete pvc/data*: patch pvc/data-db-1 metadata: {labels: {app: web}};" REPLACE, REFUSED,
+         "delete pvc/data-db-1 409; ", "!already deleted|!data-db-1 deleted|journal: failed."},
+        {"at get pod/db-1: respond metadata: {uid: other};" REPLACE, DONE, ALL, ""},
+        {"at get pod/db-1: " TOUCH("pod/db-1") ";" REPLACE, DONE, ALL, ""},
+        {"at get pod/db-1: delete pod/db-1 gracePeriodSeconds: 0;" REPLACE, DONE, DATA LOG, "with new PVCs"},
+        {"at get pod/db-1: reject 404;" REPLACE, DONE, ALL, ""},
+        /* The old PVCs are listed, and then the new pod. */
+        {"at evict* > list pvc: delay 20000;" REPLACE, DONE, ALL, "3 pods and PVCs"},
+        {"at evict*: " RELABEL ";" REPLACE, DONE, ALL, ""},
+        /* The checks last for five seconds. */
+        {"at " LAST_DRY_RUN ": delay 4900 & " RELABEL ";" REPLACE, DONE, ALL, ""},
+        {"at " LAST_DRY_RUN ": delay 5000 & " RELABEL ";" REPLACE, FAILED, DATA LOG,
+         "lacks the NeoSet's labels"},
+        {"at get pod/db-1: delay 5000 & " RELABEL ";" REPLACE, FAILED, DATA LOG, "lacks the NeoSet's labels"},
+        {"from dry evict*: delay 6000;" REPLACE, DONE, ALL, ""},
+        {"at get pod/db-1: delay 6000; at get pod/db-1 > dry evict*: reject 403;" REPLACE, FAILED, DATA LOG,
+         "cannot be evicted"},
+        {"at " LAST_DRY_RUN
+         ": delay 6000; at evict*: " TOUCH("pod/db-1") "; at evict* > dry evict*: reject 403;" REPLACE,
+         FAILED, DATA LOG "evict pod/db-1 409; ", "cannot be evicted"},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+#define PDB(minimum) "create pdb/db spec: {minAvailable: " #minimum ", selector: {matchLabels: {app: db}}}"
+#define TWO_OF_FIVE_DOWN                                                                                     \
+    WITH_PRIMARY "patch neoset spec: {replicas: 5}; wait 10;" BEHAVE("db-1", "never-ready") ";" BEHAVE(      \
+        "db-4", "never-ready") ";" PDB(4) "; wait 40;"
+
+static void a_pod_disruption_budget_is_respected(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {PDB(2) "; wait 1;" REPLACE, REFUSED, "", "the dry run of the eviction failed"},
+        {"at delete pvc/data*: " PDB(2) ";" BRIEFLY, TIMED_OUT, DATA LOG, "timed out: *disruption budget"},
+        {"at " LAST_DRY_RUN ": reject 409;" REPLACE, DONE, ALL, "waiting: *rejected by the test"},
+        {TWO_OF_FIVE_DOWN REPLACE, REFUSED, "", "--others-have-data"},
+        {TWO_OF_FIVE_DOWN REPLACE " --others-have-data", DONE, DATA LOG "delete pod/db-1; ",
+         "pod/db-1 deleted"},
+        /* The pod may have recovered since it was checked. */
+        {TWO_OF_FIVE_DOWN "at get pod/db-1: " TOUCH("pod/db-1") ";" REPLACE " --others-have-data", DONE,
+         DATA LOG "delete pod/db-1 409; delete pod/db-1; ", ""},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+static void a_failure_says_whether_data_is_deleted(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {"at delete*: reject 403;" REPLACE, ERROR_FORBIDDEN, "delete pvc/data-db-1 403; ",
+         "!already deleted|!data-db-1 deleted|journal: failed."},
+        {"at delete*: reject 422;" REPLACE, ERROR_INVALID, "delete pvc/data-db-1 422; ", "journal: failed."},
+        {"at delete pvc/log*: reject 403;" REPLACE, FAILED, DATA "delete pvc/log-db-1 403; ", HALF_DONE},
+        {"at delete* > list pvc: reject 403;" REPLACE, FAILED, DATA, HALF_DONE},
+        {"delete pvc/log-db-1; at delete*: reject 403;" REPLACE, ERROR_FORBIDDEN,
+         "delete pvc/data-db-1 403; ", HALF_DONE},
+        {"at delete*: lose response; at delete* > list pvc: reject 403;" REPLACE, FAILED, DATA, HALF_DONE},
+        {"at delete*: delay 1500;" REPLACE " --timeout 1", TIMED_OUT, DATA,
+         "not yet known|!nothing was written"},
+        {"at delete*: delete pvc/data-db-1; at delete* > list pvc: reject 403;" REPLACE, FAILED,
+         "delete pvc/data-db-1 409; ", HALF_DONE},
+        {"at delete*: lose request;" REPLACE " --timeout 1", TIMED_OUT, "", "not yet known|journal: open."},
+        {"at delete*: " TOUCH("pvc/data-db-1") "; at delete* > list pod: interrupt;" REPLACE, TIMED_OUT,
+         "delete pvc/data-db-1 409; ", "nothing was written|journal: open."},
+        {"at delete* > list pod: interrupt;" REPLACE, TIMED_OUT, DATA,
+         "interrupted*rerun this command to resume|!already deleted"},
+        {"at get pod/db-1: interrupt & delay 6000;" REPLACE, TIMED_OUT, DATA LOG,
+         "interrupted. See*rerun this command to resume"},
+        {"delete pvc/data-db-1; delete pvc/log-db-1; at get pod/db-1: interrupt & delay 6000;" REPLACE,
+         TIMED_OUT, "", "interrupted: nothing was written"},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+    static const char *const needed[] = {"get neoset", "list pvc", "list pod", "get pod", "dry create pvc",
+                                         "dry evict",  "delete",   "evict",    NULL};
+    reject_each_request(&table, REPLACE, needed, "completed.\n3 pods and PVCs");
+}
+
+#define KILLED_AT(request) "at " request ": kill;" REPLACE ";"
+/* The pod is back with new PVCs, and the journal's operation is open. */
+#define UNFINISHED KILLED_AT("evict* > list pod") "wait 20;"
+#define KEEPS_THEM                                                                                           \
+    DONE, "",                                                                                                \
+        "Nothing is left to delete. To delete its new PVCs too|the PVCs of the earlier "                     \
+        "replacement|journal: completed."
+#define DELETES_THEM DONE, ALL, "with new PVCs|journal: superseded completed."
+#define NEW_CLASS(data, log)                                                                                 \
+    "create class/fast provisioner: x; patch neoset spec: {" TEMPLATES(data, log) "}; wait 1;"
+
+static void a_rerun_deletes_new_pvcs_only_as_the_manual_says(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {KILLED_AT("delete* > list pod") REPLACE, DONE, LOG EVICT,
+         "terminating already|with new PVCs|journal: completed."},
+        {KILLED_AT("delete* > list pod") RELABEL ";" REPLACE, REFUSED, "", "lacks the NeoSet's labels"},
+        {KILLED_AT("delete* > list pod") ASK, REFUSED, "", "confirm with --yes"},
+        {UNFINISHED ASK, KEEPS_THEM},
+        {UNFINISHED RELABEL ";" REPLACE, KEEPS_THEM},
+        {UNFINISHED "from list pvc: respond spec: {storageClassName: mutated};" REPLACE, KEEPS_THEM},
+        {UNFINISHED REPLACE " --again", DELETES_THEM},
+        {UNFINISHED NEW_CLASS("fast", "std") REPLACE, DELETES_THEM},
+        {UNFINISHED NEW_CLASS("std", "fast") REPLACE, DELETES_THEM},
+        {UNFINISHED "delete pvc/data-db-1;" REPLACE, DONE, LOG EVICT, "journal: superseded completed."},
+        {UNFINISHED "home second;" REPLACE, DONE, ALL, "journal: completed."},
+        {UNFINISHED "run replace db-0 --yes", DONE,
+         "delete pvc/data-db-0; delete pvc/log-db-0; evict pod/db-0; ", ""},
+        {UNFINISHED "delete neoset; wait 10;" CREATE_DB "wait 10;" REPLACE, DELETES_THEM},
+        {UNFINISHED "from get */kube-system: respond metadata: {uid: other};" REPLACE, DONE, ALL,
+         "journal: open."},
+        {"at patch*: lose request & kill; run pause db;" REPLACE " --dry-run", DONE, "",
+         "delete   PVC|journal: open."},
+        {REPLACE ";" REPLACE, DONE, ALL, "journal: completed completed."},
+        {"controller off;" UNFINISHED BRIEFLY, TIMED_OUT, "",
+         "Resuming|timed out: db-1 does not exist*to resume"},
+        {KILLED_AT("evict*") "home second;" ASK, DONE, "", "Nothing is left to delete.\n|with new PVCs"},
+        /* Only the second read in a row shows that the new pod owes no hook. */
+        {UNFINISHED "from review* > list pod > list pod: respond status: {conditions: []};" BRIEFLY,
+         TIMED_OUT, "", "db-1 is not Ready"},
+        /* A killed command's write may still arrive, so it is blocked before anything else. */
+        {"at delete*: lose request & kill;" REPLACE ";" REPLACE, DONE, "patch pvc/data-db-1; " ALL,
+         "journal: completed."},
+        {"at evict*: lose request & kill;" REPLACE ";" REPLACE, DONE, "patch pod/db-1; " EVICT,
+         "journal: completed."},
+        {"at evict*: lose request & kill;" REPLACE "; from patch*: lose request;" BRIEFLY, TIMED_OUT, "",
+         "journal: open."},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_the_pod_and_its_pvcs_are_deleted),
+        cmocka_unit_test(nothing_is_deleted_that_cannot_be_recreated),
+        cmocka_unit_test(only_the_pods_name_confirms_what_was_shown),
+        cmocka_unit_test(each_write_passes_the_checks_again),
+        cmocka_unit_test(a_pod_disruption_budget_is_respected),
+        cmocka_unit_test(a_failure_says_whether_data_is_deleted),
+        cmocka_unit_test(a_rerun_deletes_new_pvcs_only_as_the_manual_says),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
