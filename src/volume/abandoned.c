@@ -38,8 +38,7 @@ struct abandoned {
     const struct manager_services *services;
     int64_t after_us;
     struct kept_manifest *backup;
-    abandoned_taker *takes;
-    void *taker;
+    struct abandoned_taker taker;
 };
 
 static void check(void *context);
@@ -83,10 +82,15 @@ static void forget(struct kept_manifest *backup)
         kept_free(backup);
 }
 
-void abandoned_offer_to(struct abandoned *abandoned, abandoned_taker *takes, void *context)
+void abandoned_offer_to(struct abandoned *abandoned, struct abandoned_taker taker)
 {
-    abandoned->takes = takes;
-    abandoned->taker = context;
+    abandoned->taker = taker;
+}
+
+void abandoned_claim_seen(const struct abandoned *abandoned, const cJSON *claim)
+{
+    if (abandoned->taker.sees_claim)
+        abandoned->taker.sees_claim(abandoned->taker.context, claim);
 }
 
 void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t mark)
@@ -94,7 +98,8 @@ void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t
     const cJSON *manifest = backup_manifest(revision);
     bool is_of_resize =
         manifest && !kube_object_annotation(revision, BACKUP_ADOPTED_BY) && kube_object_namespace(revision);
-    bool is_taken = is_of_resize && abandoned->takes && abandoned->takes(abandoned->taker, revision);
+    bool is_taken = is_of_resize && abandoned->taker.takes_backup &&
+                    abandoned->taker.takes_backup(abandoned->taker.context, revision);
     bool is_ours = is_of_resize && !is_taken && abandoned->after_us > 0;
     struct kept_manifest *backup =
         find(abandoned, kube_object_namespace(revision), kube_object_name(revision));

@@ -12,9 +12,13 @@ struct abandoned;
 
 /* after_us: how long a StatefulSet may be missing; 0 turns recovery off. The manager owns the result. */
 struct abandoned *abandoned_add(struct manager *manager, int64_t after_us);
-/* Offers each backup to another reconciler first. That returns true for a resize which it resumes itself. */
-typedef bool abandoned_taker(void *context, const cJSON *backup);
-void abandoned_offer_to(struct abandoned *abandoned, abandoned_taker *takes, void *context);
+/* Another reconciler, which is offered each backup first. */
+struct abandoned_taker {
+    bool (*takes_backup)(void *context, const cJSON *backup); /* true: it resumes that resize itself */
+    void (*sees_claim)(void *context, const cJSON *claim);
+    void *context;
+};
+void abandoned_offer_to(struct abandoned *abandoned, struct abandoned_taker taker);
 
 /* It has no watch of its own: pass it the events of a ControllerRevision watch. mark numbers the latest list.
  */
@@ -22,3 +26,5 @@ void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t
 void abandoned_gone(struct abandoned *abandoned, const cJSON *revision);
 /* The list with this mark has ended; forgets the backups that were not in it. */
 void abandoned_sweep(struct abandoned *abandoned, uint32_t mark);
+/* A resize that ended before its backup shows only on the PVCs (retention.h). */
+void abandoned_claim_seen(const struct abandoned *abandoned, const cJSON *claim);

@@ -3,6 +3,7 @@
 
 #include "base/json_make.h"
 #include "kube/object.h"
+#include "volume/backup.h"
 #include "volume/decide/decide.h"
 
 static const cJSON *owners_of(const cJSON *claim)
@@ -21,7 +22,8 @@ bool retention_is_needed(const cJSON *set)
                      "Delete");
 }
 
-cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *namespace_uid)
+cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *namespace_uid,
+                             const char *declared)
 {
     if (!volume_is_claim_in_use(claim, set))
         return NULL;
@@ -34,8 +36,16 @@ cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *n
     }
     json_append_item(owners, json_make("{apiVersion: v1, kind: Namespace, name: %s, uid: %s}",
                                        kube_object_namespace(set), namespace_uid));
-    return json_make("{metadata: {annotations: {%s: %s}, ownerReferences: %p}}", RETENTION_ANNOTATION,
-                     kube_object_name(set), STEAL(owners));
+    return json_make("{metadata: {annotations: {%s: %s, %s: %p}, ownerReferences: %p}}", RETENTION_ANNOTATION,
+                     kube_object_name(set), BACKUP_FOR_SIZES,
+                     declared ? json_new_str(declared) : cJSON_CreateNull(), STEAL(owners));
+}
+
+const char *retention_declared_sizes(const cJSON *claim)
+{
+    return kube_object_annotation(claim, RETENTION_ANNOTATION)
+               ? kube_object_annotation(claim, BACKUP_FOR_SIZES)
+               : NULL;
 }
 
 bool retention_holds(const cJSON *claim, const char *set_name)
@@ -76,6 +86,7 @@ cJSON *retention_end_patch(const cJSON *claim, const cJSON *set, const cJSON *po
         if (!is_kind(owner, "Namespace"))
             json_append_item(owners, json_copy(owner));
     }
-    return json_make("{metadata: {annotations: {%s: %p}, ownerReferences: %p}}", RETENTION_ANNOTATION,
-                     cJSON_CreateNull(), owners->child ? STEAL(owners) : cJSON_CreateNull());
+    return json_make("{metadata: {annotations: {%s: null, %s: null}, ownerReferences: %p}}",
+                     RETENTION_ANNOTATION, BACKUP_FOR_SIZES,
+                     owners->child ? STEAL(owners) : cJSON_CreateNull());
 }

@@ -144,6 +144,8 @@ static void watch_object(void *context, const cJSON *object)
     pass_to_observer(controller, watched->resource, object);
     if (watched->resource == KUBE_REVISION && watched->controller->abandoned)
         abandoned_seen(controller->abandoned, object, watched->mark);
+    if (watched->resource == KUBE_CLAIM && controller->abandoned)
+        abandoned_claim_seen(controller->abandoned, object);
     if (watched->resource == controller->kind) {
         controller->observe_set(controller, object, !watched->is_listing);
         tracking_observe_deletion(controller, object);

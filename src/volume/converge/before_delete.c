@@ -206,8 +206,7 @@ static void wait_for_retry(struct converge *converge, const cJSON *claim, enum g
 static bool refuses_declared(struct converge *converge)
 {
     const cJSON *set = converge->snapshot->set;
-    if (converge->options.caller == CALLER_CONTROLLER || !converge->has_manifest ||
-        !sizes_exceed(set, converge->desired))
+    if (converge->options.caller == CALLER_CONTROLLER || !sizes_exceed(set, converge->desired))
         return false;
     CLEANUP_FREE char *command = sizes_withdraw_command(converge->namespace, converge->name);
     converge_end(

@@ -6,6 +6,7 @@
 #include "volume/converge/internal.h"
 
 #include "volume/deploy/sizes.h"
+#include "volume/retention.h"
 
 /* The sizes that the operation starts from, for the journal. They are those of the PVCs to patch, because a
  * StatefulSet that is never recreated keeps its first sizes through every expansion.
@@ -111,11 +112,26 @@ bool converge_finds_successor(const struct converge *converge)
            !recreate_has_sizes(set, converge->progress->desired);
 }
 
-/* Cleans up after a recreation that is no longer wanted, as a part of its operation. Without an operation of
+/* The sizes for which an earlier leader has retained a PVC that no longer needs it, or NULL. */
+static const char *retained_goal(const struct converge *converge)
+{
+    const struct converge_snapshot *snapshot = converge->snapshot;
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, snapshot->claims) {
+        if (!retention_declared_sizes(claim) || !retention_holds(claim, converge->name))
+            continue;
+        CLEANUP_JSON cJSON *patch = retention_end_patch(claim, snapshot->set, snapshot->pods);
+        if (patch)
+            return retention_declared_sizes(claim);
+    }
+    return NULL;
+}
+
+/* Cleans up after a recreation that is no longer wanted, as a part of its operation. Without a goal of
  * ours, the PVCs may be retained for a command that is running. */
 static bool choose_cleanup(struct converge *converge)
 {
-    const char *goal = converge->options.open_to;
+    const char *goal = converge->options.open_to ?: retained_goal(converge);
     if (!may_recreate(converge) || converge->progress->needs_recreation || !(goal || converge->has_written) ||
         !choose_end_of_retention(converge))
         return false;

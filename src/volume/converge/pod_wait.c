@@ -161,7 +161,7 @@ void choose_pod_wait(struct converge *converge)
     CLEANUP_FREE char *phrase = converge_unsettled_phrase(converge, false);
     CLEANUP_FREE char *apart_from_ready = phrase ? converge_unsettled_phrase(converge, true) : NULL;
     struct readiness pods = read_readiness(converge);
-    converge->lacks_pods = phrase && pods.lacks_pods;
+    converge->lacks_pods = pods.lacks_pods;
     if (!phrase || apart_from_ready)
         converge->unready_boot_us = 0;
     if (!phrase)

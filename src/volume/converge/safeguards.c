@@ -44,7 +44,9 @@ static cJSON *patch_of(const struct converge *converge, enum converge_stage stag
         return NULL;
     switch (stage) {
     case CONVERGE_RETAIN:
-        return retention_begin_patch(object, snapshot->set, snapshot->namespace_uid);
+        return retention_begin_patch(object, snapshot->set, snapshot->namespace_uid,
+                                     converge_mode_is_declared(converge->options.mode) ? converge->sizes
+                                                                                       : NULL);
     case CONVERGE_END_RETENTION:
         return retention_holds(object, converge->name)
                    ? retention_end_patch(object, snapshot->set, snapshot->pods)

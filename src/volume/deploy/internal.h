@@ -35,6 +35,7 @@ struct sized_set {
     int64_t new_until_us; /* boot time until which a new StatefulSet's PVCs are to be checked, or 0 */
     bool is_withdrawn;    /* the annotation was removed since the last run */
     bool has_backup;      /* one of ours was seen since the last run that succeeded */
+    bool has_retained;    /* the same for a PVC that was retained for declared sizes */
     char *uid;
     char *sizes;        /* the annotation, or NULL */
     char *cause;        /* the change-cause, or NULL */

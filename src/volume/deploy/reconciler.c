@@ -10,6 +10,7 @@
 #include "kube/watch.h"
 #include "volume/backup.h"
 #include "volume/deploy/sizes.h"
+#include "volume/retention.h"
 
 /* Limits the requests in flight, as when many StatefulSets declare sizes at startup. */
 enum { BUSY_MAX = 16 };
@@ -61,9 +62,9 @@ static void set_free(struct sized_set *set)
 static bool has_work(const struct sized_set *set)
 {
     bool is_new = env_boot_us(set->reconciler->services->env) < set->new_until_us;
-    return !set->is_ignored &&
-           (is_new || set->sizes || set->is_withdrawn || set->has_backup || set->awaits_volumes ||
-            managed_resize_find(set->reconciler->services, set->namespace, set->name));
+    return !set->is_ignored && (is_new || set->sizes || set->is_withdrawn || set->has_backup ||
+                                (set->has_retained && set->list_number) || set->awaits_volumes ||
+                                managed_resize_find(set->reconciler->services, set->namespace, set->name));
 }
 
 /* Forgets what the runs found, and an absent StatefulSet altogether. */
@@ -330,6 +331,19 @@ static bool takes_backup(void *context, const cJSON *backup)
     return true;
 }
 
+/* The sizes may have been withdrawn before this process saw them. */
+static void sees_claim(void *context, const cJSON *claim)
+{
+    if (!retention_declared_sizes(claim) || !kube_object_namespace(claim))
+        return;
+    struct sized_set *set = find_or_add(context, kube_object_namespace(claim),
+                                        kube_object_annotation(claim, RETENTION_ANNOTATION));
+    set->has_retained = true;
+    /* A run that failed keeps its back-off. The first list enqueues a StatefulSet that it has yet to show. */
+    if ((set->list_number || set->reconciler->has_listed) && !set->drive && !set->is_waiting)
+        enqueue(set);
+}
+
 /* --- for the manager --- */
 
 static void resume(void *context)
@@ -429,6 +443,6 @@ void sizes_reconciler_add(struct manager *manager, struct abandoned *abandoned,
         .resource = KUBE_STATEFULSET, .namespace = services->namespace, .metadata_only = true};
     reconciler->watch = kube_watch_start(services->client, &spec, &callbacks, reconciler);
     if (!options->only_claims)
-        abandoned_offer_to(abandoned, takes_backup, reconciler);
+        abandoned_offer_to(abandoned, (struct abandoned_taker){takes_backup, sees_claim, reconciler});
     manager_add(manager, &ops, reconciler);
 }

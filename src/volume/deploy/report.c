@@ -285,7 +285,7 @@ enum sizes_next sizes_report_run(struct sized_set *set, enum error_code code, co
     }
     free(STEAL(set->problem));
     if (code == ERROR_NONE)
-        set->has_backup = false;
+        set->has_backup = set->has_retained = false;
     if (progress && converge_finds_successor(converge)) {
         end_operation(set, "cancelled", sentence);
         return SIZES_NEXT_POLL;

@@ -9,6 +9,7 @@
 
 #include "volume/converge/recreate.h"
 #include "volume/deploy/sizes.h"
+#include "volume/retention.h"
 
 #define PATIENCE_US (400 * US_PER_S)
 
@@ -126,6 +127,8 @@ static inline char *action_of(const struct converge_action *turn)
     const struct step_request *step = turn->step;
     if (step->kind == STEP_GROW_CLAIM)
         return xasprintf("%s to %s", step->name, growth_request(step->body));
+    if (retention_declared_sizes(step->body))
+        return xasprintf("retain %s for %s", step->name, retention_declared_sizes(step->body));
     CLEANUP_FREE char *sizes = step->kind == STEP_CREATE_STATEFULSET ? recreate_sizes_text(step->body) : NULL;
     if (sizes)
         return xasprintf("create with %s", sizes);

@@ -361,6 +361,14 @@ static void unready_pods_are_waited_for_three_minutes_when_they_may_be_unready(v
     /* Nothing but readiness is overlooked. */
     prove(scene);
     expect(scene, CONVERGE_BACK_UP);
+    /* A pod that was Ready in between gets its time again. */
+    converge_read_again(scene->converge);
+    change(named(scene->pods, "db-1"), "{'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
+    look(scene);
+    converge_read_again(scene->converge);
+    change(named(scene->pods, "db-1"), "{'status':{'conditions':[]}}");
+    look(scene);
+    expect_phrase(scene, "within 3 min");
 }
 
 /* Its claims are grown; the proof before the delete, whose last answer takes so long. */

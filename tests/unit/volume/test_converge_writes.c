@@ -323,6 +323,23 @@ TABLE(the_next_run_cleans_up_after_an_interrupted_one)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
+#define FOR_SIZES(set) ANNOTATED(RETENTION_ANNOTATION ": " set ", " BACKUP_FOR_SIZES ": data=2Gi")
+
+TABLE(the_controller_ends_only_a_retention_for_declared_sizes)
+{
+    static const struct resize_row rows[] = {
+        {"an earlier leader's", NO_MANIFEST BOTH_PVCS(FOR_SIZES("db")), MODE(DECLARED), .actions = RELEASE},
+        {"a command's", NO_MANIFEST BOTH_PVCS(RETAINED), MODE(DECLARED)},
+        {"beside another set's", NO_MANIFEST PVC(0, RETAINED) PVC(x, FOR_SIZES("mq")), MODE(DECLARED)},
+        {"beside a stalled scale-down", NO_MANIFEST PVC(0, RETAINED) PVC(2, FOR_SIZES("db")) POD(2, ""),
+         MODE(DECLARED)},
+        {"its own", NO_MANIFEST SET(DECLARES("2Gi") WHEN_SCALED) BOTH_PVCS(HAS("2Gi")), MODE(DECLARED),
+         .actions = "check; retain data-db-0 for data=2Gi; retain data-db-1 for data=2Gi; " REPLACE RELEASE
+             DROP_BACKUP},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
 #define BACKUP_HAS(more)                                                                                     \
     .backup_annotations =                                                                                    \
         "{" BACKUP_PODS ": "                                                                                 \
@@ -358,6 +375,7 @@ int main(void)
         cmocka_unit_test(the_delete_waits_for_the_annotations_against_argo_cd),
         cmocka_unit_test(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them),
         cmocka_unit_test(the_next_run_cleans_up_after_an_interrupted_one),
+        cmocka_unit_test(the_controller_ends_only_a_retention_for_declared_sizes),
         cmocka_unit_test(the_backup_records_what_a_later_run_needs_as_proof),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 #include "volume/backup.h"
 #include "volume/deploy/reconciler.h"
 #include "volume/deploy/sizes.h"
+#include "volume/retention.h"
 
 #define SET APPS "/statefulsets/db"
 #define CLAIM V1 "/persistentvolumeclaims/data-db-"
@@ -780,7 +781,7 @@ SCENARIO(after_the_resize_a_scale_down_deletes_pvcs_again)
     assert_false(exists(CLAIM "1"));
 }
 
-SCENARIO(a_withdrawal_before_the_backup_ends_the_retention)
+static void die_before_the_backup(void)
 {
     delete_pvcs_when_scaled();
     deploy("data=2Gi");
@@ -788,6 +789,11 @@ SCENARIO(a_withdrawal_before_the_backup_ends_the_retention)
     run_for(40);
     kill_program(&cluster.scene->program);
     assert_true(is_retained(0) && !has_backup());
+}
+
+SCENARIO(a_withdrawal_before_the_backup_ends_the_retention)
+{
+    die_before_the_backup();
     deploy(NULL);
     start_controller(cluster.scene->files.path);
     run_for(120);
@@ -795,7 +801,53 @@ SCENARIO(a_withdrawal_before_the_backup_ends_the_retention)
     assert_string_equal(history(), "resize cancelled");
 }
 
-SCENARIO(so_does_a_backup_that_is_rejected)
+static void assert_retention_is_cancelled(const char *journal)
+{
+    run_for(60);
+    assert_false(is_retained(0) || is_retained(1));
+    assert_contains(events(), "data=2Gi is no longer declared");
+    assert_string_equal(journal_fixture_sql(journal, "SELECT group_concat(outcome) FROM operation"),
+                        "cancelled");
+    assert_no_writes_for(120);
+}
+
+SCENARIO(also_for_a_leader_with_another_journal)
+{
+    const char *journal = TEXT("%s.other", cluster.scene->files.path);
+    die_before_the_backup();
+    start_controller(journal);
+    run_for(10);
+    assert_true(is_retained(0));
+    deploy(NULL);
+    assert_retention_is_cancelled(journal);
+}
+
+SCENARIO(even_if_that_leader_never_saw_the_size)
+{
+    const char *journal = TEXT("%s.other", cluster.scene->files.path);
+    die_before_the_backup();
+    deploy(NULL);
+    start_controller(journal);
+    assert_retention_is_cancelled(journal);
+}
+
+SCENARIO(garbled_marks_of_a_retention_expand_nothing)
+{
+    const char *const marks[][2] = {
+        {"db", ""}, {"db", TEXT("data=%0200000d", 9)}, {"../no such set", "data=2Gi"}};
+    for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
+        edit(CLAIM "0",
+             TEXT("metadata: {annotations: {" RETENTION_ANNOTATION ": '%s', " BACKUP_FOR_SIZES ": '%s'}}",
+                  marks[i][0], marks[i][1]));
+        run_for(10);
+        assert_no_writes_for(60);
+        assert_resized("1Gi 1Gi / 1Gi");
+        assert_int_equal(cluster.scene->program.ended, 0);
+        assert_nothing_is_open(cluster.scene);
+    }
+}
+
+SCENARIO(a_rejected_backup_ends_the_retention)
 {
     delete_pvcs_when_scaled();
     fault(cluster.scene, "403,verb=create,resource=controllerrevisions,dry=0,times=0");
@@ -922,7 +974,10 @@ int main(void)
         sizes_test(a_scale_down_that_stalls_leaves_the_owner_with_a_warning),
         sizes_test(after_the_resize_a_scale_down_deletes_pvcs_again),
         sizes_test(a_withdrawal_before_the_backup_ends_the_retention),
-        sizes_test(so_does_a_backup_that_is_rejected),
+        sizes_test(also_for_a_leader_with_another_journal),
+        sizes_test(even_if_that_leader_never_saw_the_size),
+        sizes_test(garbled_marks_of_a_retention_expand_nothing),
+        sizes_test(a_rejected_backup_ends_the_retention),
         sizes_test(a_role_without_the_safeguards_resizes_with_warnings),
         sizes_test(losing_all_pods_and_a_pvc_is_a_warning),
         sizes_test(so_is_a_pod_that_is_gone_when_the_controller_recreates_the_set),

@@ -4,6 +4,7 @@
 #include "base/json_make.h"
 #include "kube/object.h"
 #include "row_expect.h"
+#include "volume/backup.h"
 #include "volume/claim_protection.h"
 #include "volume/retention.h"
 
@@ -102,7 +103,8 @@ TABLE(an_object_that_the_delete_would_not_orphan_is_not_annotated)
 #define SET OWNER("StatefulSet", "u1")
 #define CLAIM(name, owners) "{metadata: {name: " name ", ownerReferences: [" owners "]}}"
 #define PATCH(mark, owners)                                                                                  \
-    "{metadata: {annotations: {" RETENTION_ANNOTATION ": " mark "}, ownerReferences: " owners "}}"
+    "{metadata: {annotations: {" RETENTION_ANNOTATION ": " mark ", " BACKUP_FOR_SIZES                        \
+    ": null}, ownerReferences: " owners "}}"
 #define RELEASED PATCH("null", "null")
 
 static const char usual_set[] = "{metadata: {name: db, namespace: prod, uid: u1},"
@@ -134,7 +136,7 @@ TABLE(the_namespace_joins_the_owners_of_each_replicas_pvc)
     CLEANUP_JSON cJSON *set = row_parse(usual_set);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         CLEANUP_JSON cJSON *claim = row_parse(rows[i].claim),
-                           *patch = retention_begin_patch(claim, set, "n1");
+                           *patch = retention_begin_patch(claim, set, "n1", NULL);
         row_expect_yaml(rows[i].name, patch, rows[i].patch);
     }
 }
