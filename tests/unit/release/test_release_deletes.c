@@ -145,6 +145,7 @@ static void prepare(enum occasion occasion)
         add_leftover(leftovers[i].path, leftovers[i].body, leftovers[i].manager);
     rendered_kinds = status_of("renderedKinds");
     finished_jobs = status_of("finishedJobs");
+    assert_contains(finished_jobs, "gitlab-migrations");
     edit(CORE "/status", TEXT("status: {renderedKinds: [" RECORDED_KINDS ", %s, finishedJobs: [old, %s}",
                               rendered_kinds + 1, finished_jobs + 1));
     if (occasion != CLEANUP)
@@ -221,6 +222,7 @@ SCENARIO(only_the_releases_own_objects_without_data_are_deleted)
         resume();
         expect_finished(TEXT("occasion %d", occasion), occasion, NULL);
         assert_null(strstr(events(), "CleanupSkipped"));
+        assert_no_writes_for(60);
     }
 }
 
@@ -248,6 +250,8 @@ SCENARIO(a_failed_request_is_reported_and_retried)
         fault(lab.scene, TEXT("%s,times=0", rows[i].fault));
         resume();
         row_expect_text(row, writes_to(rows[i].waiting), "");
+        /* Only an unknown resize holds up the other objects. */
+        row_expect_bool(row, exists(ELSEWHERE), str_equal(rows[i].waiting, GITALY));
         row_expect_bool(row, is_unfinished(rows[i].occasion), true);
         row_expect_text(row,
                         status_of(rows[i].occasion == CLEANUP ? "conditions.Progressing.reason"
@@ -278,6 +282,7 @@ SCENARIO(a_cleanup_does_not_need_to_get_what_it_has_deleted)
     fault(lab.scene, "403,verb=get,resource=storageclasses,times=0");
     resume();
     expect_finished("cleanup", CLEANUP, NULL);
+    assert_null(strstr(events(), "CleanupFailed"));
 }
 
 SCENARIO(an_unavailable_api_is_left_only_to_a_garbage_collector_that_reaches_it)
@@ -391,6 +396,7 @@ SCENARIO(the_status_lists_each_rendered_kind_with_its_namespace_but_no_hook)
     chart_add("9.9.1", "{apiVersion: v1, kind: ServiceAccount, metadata: {name: a, annotations: "
                        "{helm.sh/hook: pre-install}}}");
     install("9.9.1");
+    assert_string_equal(status_of("finishedJobs"), "");
     CLEANUP_JSON cJSON *kinds = from_yaml(status_of("renderedKinds"));
     static const char *const expected[] = {"v1/ConfigMap",
                                            "v1/ConfigMap@neo",
