@@ -254,13 +254,15 @@ static int refuse_open_steps(struct program *program, struct error **err)
 static void say_what_is_recorded(const struct program *program)
 {
     const struct controller_settings *settings = &program->settings;
+    const char *context = kube_client_config(program->client)->context_name;
     const char *writes = !settings->is_history_only ? ""
                          : settings->no_lease       ? "; nothing is written to the cluster"
                                                     : "; only the Lease is written to the cluster";
-    CLEANUP_FREE char *sentence = xasprintf("recording the rollouts, scaling, outages and volumes of "
-                                            "StatefulSets in %s%s to %s%s; read it with neoset-audit",
-                                            settings->namespace ? "namespace " : "all namespaces",
-                                            settings->namespace ?: "", settings->journal_path, writes);
+    CLEANUP_FREE char *sentence =
+        xasprintf("recording the rollouts, scaling, outages and volumes of "
+                  "StatefulSets in %s%s%s%s to %s%s; read it with neoset-audit",
+                  settings->namespace ? "namespace " : "all namespaces", settings->namespace ?: "",
+                  context ? " of context " : "", context ?: "", settings->journal_path, writes);
     say(program, LOG_INFO, sentence);
 }
 

@@ -118,7 +118,9 @@ static bool has_pods_to_update(const struct recorded_set *set, const struct set_
     int up = 0;
     for (size_t i = 0; i < group->pod_count; i++) {
         const struct cached_pod *pod = group->pods[i].cached;
-        if (str_equal(pod->owner_uid, set->uid) && !str_equal(pod->revision, set->update_revision))
+        bool is_member = !pod->owner_uid ? spec_has_ordinal(&group->set->spec, pod->ordinal)
+                                         : str_equal(pod->owner_uid, set->uid);
+        if (is_member && !str_equal(pod->revision, set->update_revision))
             return true;
         up += outage_pod_is_up(pod);
     }

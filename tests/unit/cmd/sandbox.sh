@@ -39,6 +39,24 @@ refuses 1 'same command to neoset-audit' bash -c 'ln -s "$0" "$NEOSET_SANDBOX/bi
 refuses 1 'already running' neoset-sandbox --start
 refuses 1 'not running' neoset-sandbox --kill --kill
 
+sandbox --history-only >"$scratch/history" <<'END'
+echo '{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {serviceName: db, selector: {matchLabels: {app: db}},
+    template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: "db:1"}]}}}}' | sed '1i ---' | neosetctl apply -f - >&2
+is_recorded() { neoset-audit list --for sts/db --kind scale -o jsonl | grep completed; }
+eventually is_recorded
+END
+is "it records a StatefulSet" 1 "$(wc -l <"$scratch/history")"
+
+sandbox --faults late=600s,verb=create,resource=pods,dry=0 >"$scratch/refusal" <<'END'
+neosetctl apply -f deploy/example.yaml >&2
+is_open() { neoset-audit in-doubt -o jsonl | grep -q create-pod; }
+eventually is_open
+neoset-sandbox --kill
+"${NEOSET_BUILD:-build/gcc}/neoset-controller" --history-only --once 2>&1 | grep -o 'has open steps'
+is_open && echo 'and keeps them'
+END
+is "a recorder refuses a journal with open steps" 'has open steps and keeps them' "$(xargs <"$scratch/refusal")"
+
 recovery_after() { # FAULT
     sandbox --dir "$scratch/$1" --faults "$1,verb=create,resource=pods,name=mysql-0,dry=0" >/dev/null <<'END'
 neosetctl apply -f deploy/example.yaml
