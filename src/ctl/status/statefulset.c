@@ -133,8 +133,9 @@ static void find_sizes(struct report *report, const struct sizes_progress *progr
     else if (report->is_why)
         findings_add(
             &report->findings, "declared",
-            "only the templates' sizes. To expand the PVCs further, deploy a larger size, which "
-            "works if %s has the label apps.neo.io/resize=auto. Or set the annotation " SIZES_ANNOTATION,
+            "only the templates' sizes. To expand the PVCs further, set the annotation " SIZES_ANNOTATION
+            ". You can deploy a larger size instead only if neoset's admission policy is installed (chart "
+            "value resizeStatefulSets, Kubernetes 1.36), and %s has the label apps.neo.io/resize=auto",
             kube_object_controller(report->set) ? "the StatefulSet itself, since it has an owner,"
                                                 : "the StatefulSet or its namespace");
     if (skipped)

@@ -36,7 +36,7 @@ for size in 1Gi 2Gi 3Gi 200Gi; do { echo ---; manifest $size; } >"$scratch/$size
 kubectl apply -f tools/kubesim/storage-class.yaml >/dev/null
 deploy 1Gi
 kubectl wait --for=jsonpath='{.status.readyReplicas}'=2 sts/db --timeout=120s >/dev/null
-says 0 'Done: 2 of 2 .*To expand the PVCs further, deploy' why sts/db
+says 0 'Done: 2 of 2 .*To expand the PVCs further, set the annotation .* only if .* admission policy is installed' why sts/db
 says 0 'templates data=1Gi $' status sts/db
 says 1 'but a StatefulSet.*why statefulset/db' why db
 says 1 'StatefulSet other' status sts/other

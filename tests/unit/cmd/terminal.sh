@@ -56,7 +56,7 @@ shows '3 16.4 current .* 2 crash no completion .*recorded ' env -u NEOSET_JOURNA
 shows 'neo/db data 1Gi -> 2Gi' "$list"
 shows 'sts/queue data 1Gi -> 2Gi' "$list" '--journal "$NEOSET_SANDBOX/neoset/neosetctl.db"'
 shows 'templates data=2Gi $' "$status" sts/queue
-shows 'To expand the PVCs further, deploy a larger size' env -u NEOSET_JOURNAL neosetctl why sts/queue
+shows 'To expand the PVCs further, set the annotation' env -u NEOSET_JOURNAL neosetctl why sts/queue
 first=$(neoset-audit list -o name | tail -n 1)
 is "show points to its own timeline" 1 "$(neoset-audit show "$first" -o short | grep -c "timeline $first. draws")"
 terminal "$list" -o wide --width 50
