@@ -42,6 +42,19 @@ Templates return text: a condition returns "true" or nothing.
   {{- .Values.journal.retention | default (printf "400d,%dMi" (div $size 2)) }}
 {{- end }}
 
+{{/* A released controller exits on a flag that it does not know. */}}
+{{- define "neoset.refuseNewerValues" }}
+  {{- $tag := .Values.image.tag }}
+  {{- $values := set (deepCopy .Values) "recordUsers" (include "neoset.recordsUsers" .) }}
+  {{- $since := dict "resizeStatefulSets" 7 "volumesOnly" 8 "recordUsers" 8 }}
+  {{- range $name, $minor := $since }}
+    {{- if and (get $values $name) (lt (semver $tag).Minor $minor) }}
+      {{- $current := print $.Chart.AppVersion (regexFind "-slim$" $tag) }}
+      {{- fail (printf "version %s does not start with %s; set it to false, or set image.tag=%s" $tag $name $current) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- define "neoset.image" }}
   {{- $image := .Values.image }}
   {{- if regexMatch "[:@][^/]*$" $image.repository }}
@@ -50,14 +63,8 @@ Templates return text: a condition returns "true" or nothing.
   {{- if and .Values.gitlabcore.enabled (not $image.digest) (eq (toString $image.tag) (print .Chart.AppVersion "-slim")) }}
     {{- fail (printf "GitLabCore needs Helm, which the slim image lacks; run `make image` and set image.tag=%s" .Chart.AppVersion) }}
   {{- end }}
-  {{- if and .Values.resizeStatefulSets (not $image.digest) (regexMatch `^0\.[1-6]\.0(-slim)?$` (toString $image.tag)) }}
-    {{- fail (printf "version %s does not start with resizeStatefulSets; set it to false, or set image.tag=%s" $image.tag .Chart.AppVersion) }}
-  {{- end }}
-  {{- if and .Values.volumesOnly (not $image.digest) (regexMatch `^0\.[1-7]\.0(-slim)?$` (toString $image.tag)) }}
-    {{- fail (printf "version %s does not start with volumesOnly; set it to false, or set image.tag=%s" $image.tag .Chart.AppVersion) }}
-  {{- end }}
-  {{- if and (include "neoset.recordsUsers" .) (not $image.digest) (regexMatch `^0\.[1-7]\.0(-slim)?$` (toString $image.tag)) }}
-    {{- fail (printf "version %s does not start with recordUsers; set it to false, or set image.tag=%s" $image.tag .Chart.AppVersion) }}
+  {{- if and (not $image.digest) (regexMatch `^0\.[1-9]\.0(-slim)?$` (toString $image.tag)) }}
+    {{- include "neoset.refuseNewerValues" . }}
   {{- end }}
   {{- $image.repository }}{{ with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
