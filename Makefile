@@ -504,7 +504,7 @@ install: $(PROGRAM_FILES) ## (install) install under PREFIX (default /usr/local)
 	@for link in kubectl-neoset kubectl_complete-neoset; do ln -sf neosetctl $(BIN)/$$link; done
 	@install -D -m 0644 -t $(SHARE)/neoset deploy/*.yaml deploy/*.json
 	@rm -rf $(SHARE)/neoset/{chart,kustomize,helm-plugin} $(SHARE)/doc/neoset
-	@umask 022; cp -R --remove-destination --no-preserve=mode deploy/{argocd,chart,examples,gitlabcore,kustomize,helm-plugin,presets,resize} $(SHARE)/neoset
+	@umask 022; cp -R --remove-destination --no-preserve=mode deploy/{argocd,chart,examples,gitlabcore,kustomize,helm-plugin,presets,recorder,resize} $(SHARE)/neoset
 	@tools/package/manual $(SHARE)/doc/neoset
 	@for program in $(PROGRAMS); do $(BUILD)/$$program --help-man | $(call install_output,man/man1/$$program.1); done
 	@for script in $(SCRIPTS); do tools/package/script-man $$script '$(VERSION)' | $(call install_output,man/man1/$$script.1); done

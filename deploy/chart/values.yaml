@@ -29,8 +29,14 @@ resizeStatefulSets: false
 # and its Lease, and so never recreates a StatefulSet. Helm refuses it while NeoSets or GitLabCores exist; Argo CD cannot check.
 volumesOnly: false
 
+# Adds the rollouts, scaling and outages of every StatefulSet to the history, also with volumesOnly. It needs only read permissions.
+recordStatefulSets: false
+# Only records StatefulSets. It has no CRD and writes nothing but its own Lease, so it can run beside a controller in another namespace.
+# Helm refuses to turn a controller into a recorder while NeoSets or GitLabCores exist; Argo CD cannot check.
+historyOnly: false
 # Names the authenticated user of each edit of a NeoSet or GitLabCore in the history. It needs MutatingAdmissionPolicy (1.36).
 # Whoever may read such an object then sees the users of its last eight edits, in an annotation.
+# For a StatefulSet, the history names only the tool, such as helm.
 recordUsers: false
 
 rbac:

@@ -2,7 +2,7 @@
 #
 # Each series is harmless for 30 minutes, then shows the fault. Harmless includes a set scaled to zero, a pod that is
 # down while its rollout advances, and an old rollout that is paused or at its partition.
-rule_files: [../../deploy/alerts.yaml]
+rule_files: [../../deploy/alerts.yaml, ../../deploy/recorder/alerts.yaml]
 tests:
   - interval: 1m
     input_series:
@@ -301,3 +301,57 @@ tests:
             exp_annotations:
               summary: The volumes of GitLabCore shop/db do not have their requested size.
               runbook: Run `kubectl -n shop describe gitlabcore db`, then describe the PVC that it names.
+  - interval: 1m
+    input_series: # two recorders and no controller
+      - {series: 'neoset_recording{instance="a",job="neoset-recorder"}', values: 1x70}
+      - {series: 'neoset_recording{instance="b",job="neoset-recorder"}', values: 0x70}
+      - {series: 'neoset_journal_well{instance="a",job="neoset-recorder"}', values: 1x29 0x40}
+      - {series: 'neoset_journal_well{instance="b",job="neoset-recorder"}', values: 1x70}
+      - {series: 'up{instance="a",job="neoset-recorder"}', values: 1x29 0x40}
+      - {series: 'neoset_journal_disk_available_bytes{instance="a",job="neoset-recorder"}', values: 104857600x29 52428800x40}
+      - {series: 'neoset_watch_errors_total{instance="a",job="neoset-recorder"}', values: 0x29 0+2x40}
+    alert_rule_test:
+      - alertname: NeoSetNoLeader
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: No neoset controller leads, so new pods of NeoSets do not become Ready.
+              runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller` and read their logs.
+      - {alertname: NeoSetReplicaDown, eval_time: 65m, exp_alerts: []}
+      - {alertname: NeoSetStandbyMissing, eval_time: 65m, exp_alerts: []}
+      - {alertname: NeoSetJournalDiskLow, eval_time: 65m, exp_alerts: []}
+      - {alertname: NeoSetJournalUnwritable, eval_time: 65m, exp_alerts: []}
+      - {alertname: NeoSetWatchFailing, eval_time: 65m, exp_alerts: []}
+      - {alertname: NeoSetNotRecording, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetNotRecording
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: No neoset recorder writes to its journal, so the history of StatefulSets has a gap.
+              runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller,app.kubernetes.io/component=recorder` and read their logs.
+      - {alertname: NeoSetRecorderDown, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetRecorderDown
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, job: neoset-recorder}
+            exp_annotations:
+              summary: Recorder a cannot be scraped, so its part of the history may be unreadable.
+              runbook: Describe its pod, and check its node and journal PVC.
+      - {alertname: NeoSetRecorderDiskLow, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetRecorderDiskLow
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, job: neoset-recorder}
+            exp_annotations:
+              summary: The journal disk of recorder a has only 50MiB free.
+              runbook: Expand the journal PVC, remove other files from its disk, or lower --journal-retention.
+      - {alertname: NeoSetRecorderWatchFailing, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetRecorderWatchFailing
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, job: neoset-recorder}
+            exp_annotations:
+              summary: Recorder a keeps failing to list or watch.
+              runbook: Its log names the resource. Add the missing RBAC rule, or check the API server.

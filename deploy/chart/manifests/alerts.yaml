@@ -36,15 +36,15 @@ groups:
       # The limit of 2 GiB keeps a large shared disk from alerting early.
       - alert: NeoSetJournalDiskLow
         expr: >-
-          neoset_journal_disk_available_bytes < 64 * 2^20
-          or (neoset_journal_disk_available_bytes < 0.15 * neoset_journal_disk_size_bytes < 2 * 2^30)
+          neoset_journal_disk_available_bytes{job!="neoset-recorder"} < 64 * 2^20
+          or (neoset_journal_disk_available_bytes{job!="neoset-recorder"} < 0.15 * neoset_journal_disk_size_bytes < 2 * 2^30)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: The journal disk of controller {{ $labels.instance }} has only {{ $value | humanize1024 }}B free.
           runbook: Expand the journal PVC, remove other files from its disk, or lower --journal-retention.
       - alert: NeoSetJournalUnwritable
-        expr: neoset_journal_well == 0
+        expr: neoset_journal_well{job!="neoset-recorder"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -74,7 +74,7 @@ groups:
           summary: Over 20% of the API requests of controller {{ $labels.instance }} fail.
           runbook: Graph neoset_api_errors_total by reason. For denied, check RBAC and quotas; otherwise the API server and its webhooks.
       - alert: NeoSetWatchFailing
-        expr: increase(neoset_watch_errors_total[5m]) > 2
+        expr: increase(neoset_watch_errors_total{job!="neoset-recorder"}[5m]) > 2
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -6,8 +6,24 @@ Templates return text: a condition returns "true" or nothing.
   {{- if ne (toString .Values.enabled) "false" }}true{{ end }}
 {{- end }}
 
+{{- define "neoset.reconcilesNeoSets" }}
+  {{- if not (or .Values.volumesOnly .Values.historyOnly) }}true{{ end }}
+{{- end }}
+
 {{- define "neoset.expandsVolumes" }}
   {{- if or .Values.resizeStatefulSets .Values.volumesOnly }}true{{ end }}
+{{- end }}
+
+{{/* (list $ VALUE ALTERNATIVE): for a value with which the controller reconciles no NeoSet or GitLabCore. */}}
+{{- define "neoset.refuseOtherWorkloads" }}
+  {{- range $kind, $version := dict "NeoSet" "apps.neo.io/v1alpha1" "GitLabCore" "apps.gitlab.com/v2alpha1" }}
+    {{- if (first $).Capabilities.APIVersions.Has (print $version "/" $kind) }}
+      {{- range (lookup $version $kind "" "").items }}
+        {{- $workload := printf "%s %s/%s" $kind .metadata.namespace .metadata.name }}
+        {{- fail (printf "%s would leave %s without a controller; set %s=true instead" (index $ 1) $workload (last $)) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 
 {{- define "neoset.labels" -}}
@@ -46,7 +62,7 @@ Templates return text: a condition returns "true" or nothing.
 {{- define "neoset.refuseNewerValues" }}
   {{- $tag := .Values.image.tag }}
   {{- $values := set (deepCopy .Values) "recordUsers" (include "neoset.recordsUsers" .) }}
-  {{- $since := dict "resizeStatefulSets" 7 "volumesOnly" 8 "recordUsers" 8 }}
+  {{- $since := dict "resizeStatefulSets" 7 "volumesOnly" 8 "recordUsers" 8 "historyOnly" 9 "recordStatefulSets" 9 }}
   {{- range $name, $minor := $since }}
     {{- if and (get $values $name) (lt (semver $tag).Minor $minor) }}
       {{- $current := print $.Chart.AppVersion (regexFind "-slim$" $tag) }}
@@ -102,7 +118,7 @@ Templates return text: a condition returns "true" or nothing.
 
 {{/* Without the policy, anyone who may edit a NeoSet could name another user. */}}
 {{- define "neoset.recordsUsers" }}
-  {{- if and .Values.recordUsers (not .Values.volumesOnly) (include "neoset.mutatingPolicyVersion" .) }}true{{ end }}
+  {{- if and .Values.recordUsers (include "neoset.reconcilesNeoSets" .) (include "neoset.mutatingPolicyVersion" .) }}true{{ end }}
 {{- end }}
 
 {{/* The defaults are not in values.yaml, because they depend on gitlabcore.enabled. */}}

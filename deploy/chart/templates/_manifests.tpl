@@ -8,6 +8,9 @@ Neither Helm nor Argo CD may delete a CRD, which would delete the workloads, nor
   {{- $namespace := index . 2 }}
   {{- $text := $top.Files.Get $file | replace ":neoset-system:" (printf ":%s:" $top.Release.Namespace) }}
   {{- $text = replace "serviceAccount('neoset-system'" (printf "serviceAccount('%s'" $top.Release.Namespace) $text }}
+  {{- $recorder := include "neoset.recorderClusterName" $top }}
+  {{- $text = replace "name: neoset-recorder" (print "name: " $recorder) $text }}
+  {{- $text = replace "resourceNames: [neoset]" (printf "resourceNames: [%s]" (include "neoset.leaseName" $top)) $text }}
   {{- range regexSplit `(?m)^---\s*$` $text -1 }}
     {{- $object := fromYaml . }}
     {{- if not $object.kind }}{{ fail (printf "the chart's file %s is missing or is not a manifest" $file) }}{{ end }}
@@ -22,7 +25,7 @@ Neither Helm nor Argo CD may delete a CRD, which would delete the workloads, nor
       {{- $_ := merge $object.metadata (dict "annotations" $keep) }}
     {{- end }}
     {{- if not (include "neoset.isLeftOut" (list $top $object)) }}
-      {{- if and (eq $object.kind "ClusterRole") (has $object.metadata.name (list "neoset-controller" "neoset-gitlabcore" "neoset-resize")) }}
+      {{- if and (eq $object.kind "ClusterRole") (has $object.metadata.name (list "neoset-controller" "neoset-gitlabcore" "neoset-resize" $recorder)) }}
         {{- include "neoset.controllerRole" (list $top $object) }}
       {{- else }}
 ---
@@ -59,8 +62,9 @@ gave it. `helm template` cannot look that up, and assumes that it did.
   {{- if eq $object.kind "Namespace" }}true{{ end }}
   {{- if and (contains "Role" $object.kind) (eq (toString $rbac.create) "false") }}true{{ end }}
   {{- if contains "/aggregate-to-" (toJson $object.metadata.labels) }}
-    {{- if or (eq (toString $rbac.aggregateRoles) "false") (first .).Values.volumesOnly }}true{{ end }}
+    {{- if or (eq (toString $rbac.aggregateRoles) "false") (not (include "neoset.reconcilesNeoSets" (first .))) }}true{{ end }}
   {{- end }}
+  {{- if and (first .).Values.historyOnly (hasPrefix "ClusterRole" $object.kind) (eq $object.metadata.name "neoset-controller") }}true{{ end }}
 {{- end }}
 
 {{/*
@@ -73,7 +77,9 @@ only the reads that a Role cannot grant, and a Role in that namespace gets the o
   {{- $recoversResizes := not (regexMatch "^[0.msdh]+$" (include "neoset.resizeAbandoned" $top)) }}
   {{- $clusterRules := list }}
   {{- $namespaceRules := list }}
-  {{- if $top.Values.volumesOnly }}{{ $_ := set $role "rules" (include "neoset.volumesOnlyRules" $top | fromYamlArray) }}{{ end }}
+  {{- if and $top.Values.volumesOnly (eq $role.metadata.name "neoset-controller") }}
+    {{- $_ := set $role "rules" (include "neoset.volumesOnlyRules" $top | fromYamlArray) }}
+  {{- end }}
   {{- range $role.rules }}
     {{- if and (has "statefulsets" .resources) (has "create" .verbs) (not $recoversResizes) (ne $role.metadata.name "neoset-resize") }}
     {{- else if and $top.Values.watchNamespace (without .resources "leases" "storageclasses" "ingressclasses" "gatewayclasses") }}

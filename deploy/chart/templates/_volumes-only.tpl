@@ -9,15 +9,9 @@
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [list]}
 {{- end }}
 
-{{- define "neoset.refuseOtherWorkloads" }}
+{{- define "neoset.checkVolumesOnly" }}
   {{- if .Values.gitlabcore.enabled }}
     {{- fail "volumesOnly contradicts gitlabcore.enabled; set one of them to false" }}
   {{- end }}
-  {{- range $kind, $version := dict "NeoSet" "apps.neo.io/v1alpha1" "GitLabCore" "apps.gitlab.com/v2alpha1" }}
-    {{- if $.Capabilities.APIVersions.Has (print $version "/" $kind) }}
-      {{- range (lookup $version $kind "" "").items }}
-        {{- fail (printf "volumesOnly would leave %s %s/%s without a controller; set resizeStatefulSets=true instead" $kind .metadata.namespace .metadata.name) }}
-      {{- end }}
-    {{- end }}
-  {{- end }}
+  {{- include "neoset.refuseOtherWorkloads" (list . "volumesOnly" "resizeStatefulSets") }}
 {{- end }}

@@ -1,11 +1,13 @@
 {{- if include "neoset.isEnabled" . }}
 {{- $labels := include "neoset.labels" . }}
+{{- $component := dict }}
+{{- if .Values.historyOnly }}{{ $component = dict "app.kubernetes.io/component" "recorder" }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: neoset-controller
   namespace: {{ quote .Release.Namespace }}
-  labels: {{ $labels }}
+  labels: {{ include "neoset.labelsWith" $component }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: neoset-metrics
@@ -15,7 +17,7 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ include "neoset.labelsWith" .Values.podLabels }}
+      labels: {{ include "neoset.labelsWith" (merge dict $component (.Values.podLabels | default dict)) }}
       {{- /* The cluster autoscaler would otherwise keep the node for the sake of the emptyDir. */}}
       annotations: {{ mergeOverwrite (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "true") (.Values.podAnnotations | default dict) | toJson }}
     spec:
@@ -74,13 +76,20 @@ spec:
             - --journal=/var/lib/neoset/journal.db
             - {{ print "--journal-retention=" (include "neoset.retention" .) | quote }}
             - --listen=:9780
-            - --lease={{ .Release.Namespace }}/neoset
+            - --lease={{ .Release.Namespace }}/{{ include "neoset.leaseName" . }}
             - --log-format=json
             - --log-level={{ .Values.logLevel }}
             {{- with .Values.watchNamespace }}
             - --namespace={{ . }}
             {{- end }}
+            {{- if .Values.historyOnly }}
+            - --history-only
+            {{- else }}
             - {{ print "--resize-abandoned=" (include "neoset.resizeAbandoned" .) | quote }}
+            {{- if .Values.recordStatefulSets }}
+            - --record-statefulsets
+            {{- end }}
+            {{- end }}
             {{- if .Values.volumesOnly }}
             - --volumes-only
             {{- else if .Values.resizeStatefulSets }}
@@ -95,6 +104,9 @@ spec:
             {{- end }}
             {{- if regexMatch "^--(no-lease|lease|once|journal|listen)(=|$)" . }}
             {{- fail (printf "extraArgs must not contain %s: the chart sets up the Lease, the journal and the probes" .) }}
+            {{- end }}
+            {{- with get (dict "--history-only" "historyOnly" "--record-statefulsets" "recordStatefulSets") (splitList "=" . | first) }}
+            {{- fail (printf "set %s=true instead of its flag in extraArgs, because the roles depend on it" .) }}
             {{- end }}
             - {{ quote . }}
             {{- end }}

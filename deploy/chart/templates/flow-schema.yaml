@@ -2,7 +2,7 @@
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
-  name: neoset-leader-election
+  name: {{ if .Values.historyOnly }}{{ include "neoset.recorderClusterName" . }}{{ else }}neoset-leader-election{{ end }}
 spec:
   priorityLevelConfiguration: {name: leader-election}
   matchingPrecedence: 200

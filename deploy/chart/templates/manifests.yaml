@@ -21,11 +21,17 @@
     {{- end }}
   {{- end }}
 {{- end }}
-{{- if .Values.volumesOnly }}
-  {{- include "neoset.refuseOtherWorkloads" . }}
+{{- if .Values.historyOnly }}
+  {{- include "neoset.checkHistoryOnly" . }}
+  {{- $files = list "rbac.yaml" }}
+{{- else if .Values.volumesOnly }}
+  {{- include "neoset.checkVolumesOnly" . }}
   {{- $files = list "rbac.yaml" }}
 {{- else if .Values.resizeStatefulSets }}
   {{- $files = append $files "resize/rbac.yaml" }}
+{{- end }}
+{{- if or .Values.historyOnly .Values.recordStatefulSets }}
+  {{- $files = append $files "recorder/rbac.yaml" }}
 {{- end }}
 {{- range $files }}
   {{- include "neoset.manifest" (list $ . $.Release.Namespace) }}

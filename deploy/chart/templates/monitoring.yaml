@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   # The alert rules select this name as the job.
-  name: neoset-metrics
+  name: {{ if .Values.historyOnly }}neoset-recorder{{ else }}neoset-metrics{{ end }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{ $labels }}
 spec:
@@ -41,6 +41,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{ include "neoset.labelsWith" .Values.prometheusRule.labels }}
 spec:
-  {{- .Files.Get "manifests/alerts.yaml" | fromYaml | toYaml | nindent 2 }}
+  {{- $file := empty .Values.historyOnly | ternary "manifests/alerts.yaml" "manifests/recorder/alerts.yaml" }}
+  {{- .Files.Get $file | fromYaml | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
