@@ -382,6 +382,74 @@ SCENARIO(a_pod_that_cannot_be_created_is_noted_without_the_events_text)
     assert_int_equal(entries("detail LIKE '%hunter%'"), 0);
 }
 
+static int draw(int bound)
+{
+    return (int)env_sim_random_below(cluster.scene->world, (uint64_t)bound);
+}
+
+static void act_at_random(struct program *recorder, const char *journal)
+{
+    static const char *const images[] = {"db:1", "db:2", "db:3", "db:crash"};
+    switch (draw(9)) {
+    case 0:
+        edit(STS, TEXT("{spec: {replicas: %d}}", draw(4)));
+        break;
+    case 1:
+        edit(STS, TEXT("{spec: {updateStrategy: {rollingUpdate: {partition: %d}}}}", draw(3)));
+        break;
+    case 2:
+        (void)sim_server_ask(cluster.scene->server, "DELETE", TEXT(PODS_PATH "/db-%d", draw(3)), NULL, NULL,
+                             NULL);
+        break;
+    case 3:
+        kill_program(recorder);
+        deploy(images[draw(4)], 1);
+        run_for(draw(60));
+        start_recorder(recorder, journal);
+        break;
+    case 4:
+        env_sim_freeze(recorder->env, (1 + draw(90)) * US_PER_S);
+        break;
+    case 5:
+        if (draw(2))
+            orphan_pods();
+        else
+            delete_object(STS);
+        create_statefulset(images[draw(4)], "");
+        break;
+    default:
+        deploy(images[draw(4)], 0);
+    }
+    run_for(draw(2) ? 1 : 40);
+}
+
+SCENARIO(random_changes_and_failovers_repeat_no_rollout_and_leave_none_open)
+{
+    const char *seed = getenv("SEED");
+    env_sim_reseed(cluster.scene->world, seed ? strtoull(seed, NULL, 10) : 1);
+    cluster.scene->with_lease = true;
+    struct program recorders[2];
+    const char *journals[] = {cluster.scene->files.path, TEXT("%s/standby.db", cluster.scene->files.folder)};
+    for (int i = 0; i < 2; i++)
+        start_recorder(&recorders[i], journals[i]);
+    create_statefulset("db:1", "");
+    for (int i = 0; i < 100; i++)
+        act_at_random(&recorders[i % 2], journals[i % 2]);
+    delete_object(STS);
+    run_for(600);
+    for (int i = 0; i < 2; i++) {
+        kill_program(&recorders[i]);
+        assert_null(strstr(operations_in(journals[i]), " open"));
+        assert_string_equal(
+            journal_fixture_sql(
+                journals[i],
+                "SELECT count(*) - count(DISTINCT b.action || (b.detail ->> 'identity')) FROM entry b"
+                " JOIN entry e ON e.operation = b.seq AND e.kind = 'end'"
+                " WHERE b.kind = 'begin' AND e.detail ->> 'handed_over' ISNULL"),
+            "0");
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, cluster_teardown)
 
 int main(void)
@@ -406,6 +474,7 @@ int main(void)
         TEST(no_event_is_written),
         TEST(a_controller_records_both_kinds_until_that_is_turned_off),
         TEST(a_pod_that_cannot_be_created_is_noted_without_the_events_text),
+        TEST(random_changes_and_failovers_repeat_no_rollout_and_leave_none_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
