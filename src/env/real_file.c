@@ -14,6 +14,9 @@ int real_read_file(struct env *env, const char *path, struct buf *ret, struct er
     PRE(path && ret);
     (void)env;
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+    /* Linux cannot reopen a socket, or another user's pipe as under `sudo -u`. */
+    if (fd < 0 && str_equal(path, "/dev/stdin"))
+        fd = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0);
     if (fd < 0)
         return error_set_errno(err, errno, "cannot open %s", path);
     char block[16384];

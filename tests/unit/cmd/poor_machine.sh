@@ -73,6 +73,14 @@ says "neosetctl without an output" "cannot write the output: Bad file descriptor
 "$build/neosetctl" get --kubeconfig "$scratch/kubeconfig" <&- >&- 2>"$scratch/log"
 is "neosetctl with neither" 1 $?
 says "neosetctl with neither" "Connection refused" "$scratch/log"
+python3 - "$build/neosetctl" convert >"$scratch/log" 2>&1 <<'END'
+import socket, subprocess, sys
+ours, theirs = socket.socketpair()
+ours.sendall(b"{apiVersion: v1, kind: ConfigMap, metadata: {name: from-a-socket}}")
+ours.close()
+subprocess.run(sys.argv[1:], stdin=theirs)
+END
+says "neosetctl with a socket as its input" from-a-socket "$scratch/log"
 "$build/neoset-audit" verify --journal "$scratch/soft.db" >&- 2>"$scratch/log"
 is "neoset-audit without an output" 1 $?
 says "neoset-audit without an output" "cannot write the output: Bad file descriptor" "$scratch/log"
