@@ -517,7 +517,7 @@ uninstall: ## (install) remove the installed files
 	@rm -rf $(BIN)/{kubectl-neoset,kubectl_complete-neoset} $(LIBEXEC) $(SHARE)/{neoset,doc/neoset}
 
 OUT := build
-.PHONY: image image-now image-slim image-slim-now deb dist
+.PHONY: image image-now image-slim image-slim-now deb portable dist
 image: ## (install) write the controller's image to build/neoset-image.tar (CHARTS=DIR: bundle GitLab charts)
 	$(call with_deps,image,image-now)
 image-now: $(PROGRAMS:%=$(BUILD)/%)
@@ -530,6 +530,10 @@ deb: ## (install) write a Debian package to build/
 	@rm -rf $(BUILD)/deb
 	$(call with_deps,deb,install DESTDIR=$(BUILD)/deb PREFIX=/usr)
 	@tools/package/deb $(BUILD)/deb '$(VERSION)' '$(OUT)'
+portable: ## (install) write the programs with their libraries, for any Linux, to build/neoset-VERSION-linux-ARCH.tar.gz
+	@rm -rf $(BUILD)/portable
+	$(call with_deps,programs,install DESTDIR=$(BUILD)/portable PREFIX=)
+	@tools/package/portable $(BUILD)/portable '$(VERSION)' '$(OUT)'
 dist: ## (install) write a source archive of the last commit to build/
 	@tools/package/dist '$(OUT)'
 
@@ -540,7 +544,7 @@ clean: ## (develop) remove everything that was built
 # A target's description begins with its group.
 HELP_GROUPS := start:Getting_started test:More_tests real:Tests_on_real_Kubernetes measure:Benchmarks develop:Development install:Installation
 HELP_COLUMNS = awk -F'\t' '{printf "  %-14s %s\n", $$1, $$2}'
-MAIN_TARGETS := all check demo sandbox deps install image deb check-one lint format clean
+MAIN_TARGETS := all check demo sandbox deps install image deb portable check-one lint format clean
 .PHONY: help help-all
 help: ## (start) list the main targets
 	@for target in $(MAIN_TARGETS); do \

@@ -1,12 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 # Builds the images of `make image` and `make image-slim` on any machine with Docker. From the top of the source tree:
 #   docker build -f deploy/Dockerfile [--target slim|cli] [--platform linux/arm64] -t NAME .
+# For the archive of `make portable`, give --target portable --output DIR.
 
 # This is Debian 12 with Go, which builds Helm and kubectl. The Makefile installs the other packages.
 FROM golang:1.26-bookworm AS source
 WORKDIR /src
 COPY . .
 RUN make deb
+
+FROM source AS portable-files
+RUN make portable OUT=/archive
+
+FROM scratch AS portable
+COPY --from=portable-files /archive/ /
 
 FROM source AS slim-files
 RUN make image-slim && tools/package/unpack build/neoset-image-slim.tar /image
