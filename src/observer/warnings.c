@@ -111,6 +111,20 @@ static const char *scheduler_phrase(const char *message)
     return NULL;
 }
 
+static const char *pull_phrase(const char *message)
+{
+    static const char *const known[] = {"connection refused",    "no such host",
+                                        "i/o timeout",           "failed to verify certificate",
+                                        "pull access denied",    "401 Unauthorized",
+                                        "403 Forbidden",         "429 Too Many Requests",
+                                        "no match for platform", "no space left on device",
+                                        "manifest unknown",      "not found"};
+    for (size_t i = 0; str_starts_with(message, "Failed to pull image ") && i < ARRAY_SIZE(known); i++)
+        if (strstr(message, known[i]))
+            return known[i];
+    return NULL;
+}
+
 static int64_t time_or(const cJSON *object, const char *key, int64_t fallback_us)
 {
     const char *text = json_str(object, key);
@@ -147,7 +161,8 @@ static void add(struct pod_warnings *warnings, struct pod_warning warning)
             !str_equal(sum->container, warning.container) || !str_equal(sum->missing, warning.missing))
             continue;
         sum->count += warning.count;
-        sum->phrase = warning.last_us >= sum->last_us ? warning.phrase : sum->phrase;
+        if (warning.phrase && (!sum->phrase || warning.last_us >= sum->last_us))
+            sum->phrase = warning.phrase;
         sum->first_us = MIN(sum->first_us, warning.first_us);
         sum->last_us = MAX(sum->last_us, warning.last_us);
         return;
@@ -177,7 +192,8 @@ static void add_event(struct pod_warnings *warnings, const cJSON *event)
         .last_us = time_or(series, "lastObservedTime", time_or(event, "lastTimestamp", first_us)),
     };
     warning.first_us = first_us ? first_us : warning.last_us;
-    warning.phrase = str_equal(warning.reason, "FailedScheduling") ? scheduler_phrase(message) : NULL;
+    warning.phrase =
+        str_equal(warning.reason, "FailedScheduling") ? scheduler_phrase(message) : pull_phrase(message);
     /* Other messages can be a command's output. */
     bool names_objects = str_equal(warning.reason, "FailedMount") || str_equal(warning.reason, "Failed") ||
                          str_equal(warning.reason, "FailedScheduling");

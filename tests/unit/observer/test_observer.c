@@ -506,6 +506,14 @@ static void only_a_known_phrase_of_a_message_is_kept(void **state)
     pod_warnings_parse(list, "u", &warnings);
     assert_string_equal(warnings.items[0].phrase, "Insufficient cpu");
     pod_warnings_done(&warnings);
+
+    CLEANUP_JSON cJSON *pulls =
+        json_make("{items: [{type: Warning, involvedObject: {uid: u}, reason: Failed, message: %s}, "
+                  "{type: Warning, involvedObject: {uid: u}, reason: Failed, message: %s}]}",
+                  "Failed to pull image \"db:2\": hunter2: connection refused", "Error: ImagePullBackOff");
+    pod_warnings_parse(pulls, "u", &warnings);
+    assert_string_equal(warnings.items[0].phrase, "connection refused");
+    pod_warnings_done(&warnings);
 }
 
 static void a_long_pull_error_keeps_its_cause_but_not_the_end_of_a_url(void **state)
