@@ -171,24 +171,34 @@ static bool take_writer(void *context, const struct journal_run_record *run)
     return false;
 }
 
-static bool take_recording(void *context, const struct journal_entry *note)
+static bool take_role(void *context, const struct journal_entry *entry)
 {
-    struct audit_journal *journal = context;
-    CLEANUP_JSON cJSON *detail = record_detail(note);
-    journal->records_statefulsets = true;
-    journal->is_recorder = json_bool_or(detail, HISTORY_ONLY, false);
+    if (!str_equal(entry->action, HISTORY_NOTE_RECORDING))
+        return entry->kind != JOURNAL_EPOCH;
+    CLEANUP_JSON cJSON *detail = record_detail(entry);
+    *(enum audit_role *)context =
+        json_bool_or(detail, HISTORY_ONLY, false) ? ROLE_RECORDER : ROLE_RECORDING_CONTROLLER;
     return false;
 }
 
 /* Notes have no index, but this one is among the first entries of its term. */
-static bool take_term(void *context, const struct journal_entry *epoch)
+enum audit_role audit_role_of_term(const struct audit_journal *journal, int64_t seq)
 {
     enum { FIRST_ENTRIES = 100 };
+    enum audit_role role = ROLE_CONTROLLER;
+    const struct journal_entry_filter first = {.after_seq = seq,
+                                               .through_seq = seq + FIRST_ENTRIES,
+                                               .kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE) |
+                                                        JOURNAL_KIND_BIT(JOURNAL_EPOCH)};
+    (void)journal_read_entries(journal->reader, &first, take_role, &role, NULL);
+    return role;
+}
+
+static bool take_term(void *context, const struct journal_entry *epoch)
+{
     struct audit_journal *journal = context;
-    const struct journal_entry_filter note = {
-        .after_seq = epoch->seq, .through_seq = epoch->seq + FIRST_ENTRIES, .action = HISTORY_NOTE_RECORDING};
-    journal->is_recorder = false;
-    return journal_read_entries(journal->reader, &note, take_recording, journal, NULL) == 0;
+    journal->records_statefulsets = audit_role_of_term(journal, epoch->seq) != ROLE_CONTROLLER;
+    return !journal->records_statefulsets;
 }
 
 static bool take_rollout(void *context, const struct journal_operation_record *rollout)
@@ -202,7 +212,7 @@ static void find_recording(struct audit_journal *journal)
     const struct journal_entry_filter epochs = {.kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH)};
     const struct journal_operation_filter rollout = {.kind = "rollout", .object = "StatefulSet", .limit = 1};
     (void)journal_read_entries(journal->reader, &epochs, take_term, journal, NULL);
-    if (!journal->records_statefulsets && journal->meta->pruned_seq > 0)
+    if (!journal->records_statefulsets) /* retention can have removed the note */
         (void)journal_read_operations(journal->reader, &rollout, take_rollout, journal, NULL);
 }
 

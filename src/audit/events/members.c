@@ -46,7 +46,8 @@ static void add_deletion(struct events *events, const struct workload *workload,
     if (stretch_is_deleted(old) || (is_same && !stretch->is_terminating) ||
         workload_find_absence(workload, stretch->pod, stretch->since_us, stretch->since_us + SLACK_US))
         return;
-    const char *reason = (is_same ? stretch : old)->reason ?: "", *node = text_or(old->node, "no node");
+    const char *reason = (is_same ? stretch : old)->reason ?: "",
+               *node = text_or((is_same ? stretch : old)->node, "no node");
     struct event event = event_of(stretch, EVENT_POD_TERMINATING, EVENT_WARNING);
     if (str_equal(reason, MEMBERS_EVICTED)) {
         event.severity = old->volume_count > 0 && old->volumes->is_terminating ? EVENT_INFO : EVENT_WARNING;
@@ -182,8 +183,7 @@ static void add_member(struct events *events, const struct workload *workload, c
             add_removal(events, stretch);
             add_volumes(events, stretch);
         }
-        /* An adopted pod is Ready in its first state. */
-        bool is_new = old ? !old->is_released : !is_older && !stretch->is_ready;
+        bool is_new = !stretch_has_older_pod(stretch);
         struct event placed = event_of(stretch, EVENT_POD_SCHEDULED, EVENT_INFO);
         placed.at_us = stretch_placed_us(stretch);
         if (is_new && stretch->node && !(old && old->node && str_equal(old->uid, stretch->uid)))
@@ -240,9 +240,10 @@ static void add_warning(struct events *events, const struct member_warning *warn
                                 .kind = "Pod",
                                 .name = warning->pod,
                                 .warning = warning};
+    const char *attempt = str_equal(warning->reason, "FailedScheduling") ? "be scheduled" : "pull an image";
     CLEANUP_FREE char *what = warning->probe     ? xasprintf("failed its %s probe", warning->probe)
                               : warning->missing ? xasprintf("needed %s, which was missing", warning->missing)
-                              : warning->phrase  ? xasprintf("could not be scheduled (%s)", warning->phrase)
+                              : warning->phrase  ? xasprintf("could not %s (%s)", attempt, warning->phrase)
                                                  : xasprintf("had the Warning Event %s", warning->reason);
     events_add(events, event, "Pod %s %s. Kubernetes reported %s%s%s at least %s", warning->pod, what,
                warning->reason, warning->container ? " for container " : "", warning->container ?: "",

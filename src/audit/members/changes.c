@@ -58,10 +58,9 @@ static void count_exits(const struct stretch *stretch, struct member_container *
     container->exits = MAX(old->exits + has_exited, container->restarts + awaits_restart);
     if (container->exits == old->exits)
         return;
-    bool is_older = !previous && (stretch->is_found || stretch->is_repeated);
     bool precedes_deletion = container->restarts > old->restarts && has_exited && !stretch->is_found &&
                              container->finished_us < stretch->deleted_us;
-    if (!is_older && (!stretch->is_terminating || precedes_deletion) &&
+    if (!stretch_has_older_pod(stretch) && (!stretch->is_terminating || precedes_deletion) &&
         !(container->is_init && container->exit_code <= 0))
         container->failures = container->exits - old->exits - was_asked_to_stop(container, stretch->since_us);
     container->stop_by_us = 0;

@@ -157,6 +157,13 @@ static inline const struct stretch *stretch_next(const struct stretch *stretch)
     return stretch->is_open ? NULL : stretch + 1;
 }
 
+/* The pod was there before this state, unrecorded or with another controller. */
+static inline bool stretch_has_older_pod(const struct stretch *stretch)
+{
+    return stretch->previous ? stretch->previous->is_released
+                             : stretch->is_found || stretch->is_repeated || stretch->is_ready;
+}
+
 /* Of the first container. */
 static inline const char *stretch_image(const struct stretch *stretch)
 {

@@ -14,6 +14,7 @@ struct term {
     int64_t epoch, seq;
     int64_t begun_us;
     int64_t last_seq; /* 0: the journal's newest entry */
+    bool is_recorder; /* it counts the epochs of another Lease than a controller */
     bool is_pruned;   /* its start was removed */
 };
 
@@ -38,6 +39,7 @@ static bool add_term(void *context, const struct journal_entry *entry)
                          .epoch = entry->epoch,
                          .seq = entry->seq,
                          .begun_us = entry->at_us,
+                         .is_recorder = audit_is_recorder(search->journal, entry->seq),
                          .is_pruned = entry->kind != JOURNAL_EPOCH});
     return true;
 }
@@ -153,7 +155,8 @@ static int report_current(const struct search *search, struct error **err)
     enum { TAIL_ENTRIES = 1000 };
     const struct term *last = NULL;
     for (size_t i = 0; i < search->count; i++)
-        if (!last || search->terms[i].epoch >= last->epoch)
+        if (!last || search->terms[i].epoch >= last->epoch ||
+            search->terms[i].is_recorder != last->is_recorder)
             last = &search->terms[i];
     bool is_standby = false;
     int r = 0;
@@ -180,8 +183,7 @@ static const struct term *previous_term(const struct term *terms, size_t index)
 {
     const struct term *best = NULL;
     for (size_t i = index; i-- > 0 && !(best && best->epoch + 1 >= terms[index].epoch);)
-        if (terms[i].journal->is_recorder == terms[index].journal->is_recorder &&
-            terms[i].epoch <= terms[index].epoch && (!best || terms[i].epoch > best->epoch))
+        if (terms[i].epoch <= terms[index].epoch && (!best || terms[i].epoch > best->epoch))
             best = &terms[i];
     return best;
 }

@@ -86,7 +86,8 @@ struct terms {
 static bool take_epoch(void *context, const struct journal_entry *entry)
 {
     struct terms *terms = context;
-    APPEND(terms->items, terms->count, (struct term){entry->at_us, entry->at_us, terms->journal});
+    if (!audit_is_recorder(terms->journal, entry->seq))
+        APPEND(terms->items, terms->count, (struct term){entry->at_us, entry->at_us, terms->journal});
     return true;
 }
 
@@ -112,8 +113,7 @@ static int end_at_takeovers(struct audit *audit, struct model_notes *notes, stru
     int r = model_each_gap(audit, notes->notices[0].at_us, 0, take_gap, &terms, err);
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         terms.journal = &audit->journals[i];
-        if (!terms.journal->is_recorder)
-            r = journal_read_entries(terms.journal->reader, &epochs, take_epoch, &terms, err);
+        r = journal_read_entries(terms.journal->reader, &epochs, take_epoch, &terms, err);
     }
     SORT(terms.items, terms.count, compare_terms);
     for (size_t i = 0, first = 0; i < notes->notice_count; i++) {

@@ -128,7 +128,7 @@ static int add_restart(const struct terms *terms, const struct term *previous, c
                               .previous = previous->run.identity,
                               .next = next->run.identity,
                               .how = "died",
-                              .is_of_recorder = next->journal->is_recorder,
+                              .is_of_recorder = audit_is_recorder(next->journal, next->seq),
                               .bound = BOUND_AT_MOST,
                               .skips_leader = follows_other > 0};
     int r = 0;
@@ -156,6 +156,21 @@ static int add_restart(const struct terms *terms, const struct term *previous, c
     return r;
 }
 
+/* A recorder and a controller do not take over from each other, unless they share a journal. */
+static const struct term *find_previous(const struct terms *terms, size_t index)
+{
+    const struct term *next = &terms->items[index];
+    bool is_recorder = audit_is_recorder(next->journal, next->seq);
+    for (size_t i = index; i-- > 0;) {
+        const struct term *term = &terms->items[i];
+        if (audit_is_recorder(term->journal, term->seq) == is_recorder)
+            return term;
+        if (term->journal == next->journal)
+            return i + 1 == index ? term : NULL;
+    }
+    return NULL;
+}
+
 int restarts_read(const struct audit *audit, const struct audit_filter *range, struct restarts *ret,
                   struct error **err)
 {
@@ -171,12 +186,10 @@ int restarts_read(const struct audit *audit, const struct audit_filter *range, s
             r = journal_read_runs(terms.journal->reader, 0, keep_run, &terms, err);
     }
     SORT(terms.items, terms.count, compare_terms);
-    const struct term *controller = NULL, *recorder = NULL;
-    for (size_t i = 0; r == 0 && i < terms.count; i++) {
-        const struct term **previous = terms.items[i].journal->is_recorder ? &recorder : &controller;
-        if (*previous)
-            r = add_restart(&terms, *previous, &terms.items[i], err);
-        *previous = &terms.items[i];
+    for (size_t i = 1; r == 0 && i < terms.count; i++) {
+        const struct term *previous = find_previous(&terms, i);
+        if (previous)
+            r = add_restart(&terms, previous, &terms.items[i], err);
     }
     free(terms.items);
     return r;

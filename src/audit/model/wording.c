@@ -64,7 +64,6 @@ const char *phrase_kind(const struct model_operation *operation)
     /* Up to 0.8, an adoption began with a scale that changed nothing. */
     bool is_creation = str_equal(record->kind, "scale") && identity && str_ends_with(identity, "/1") &&
                        (str_equal(record->come_from, "0") || str_equal(record->come_from, record->go_to));
-    is_creation |= operation->observed.is_set && str_equal(record->kind, "scale") && !*record->come_from;
     return is_creation ? "create" : record->kind;
 }
 
@@ -199,6 +198,10 @@ static char *short_goal(const struct model_operation *operation)
     if (str_equal(record->kind, HISTORY_KIND_UNDO) || str_equal(record->kind, HISTORY_KIND_PAUSE) ||
         str_equal(record->kind, HISTORY_KIND_RESUME))
         return xstrdup(record->kind);
+    const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
+    if (operation->observed.is_set && str_equal(record->kind, HISTORY_KIND_SETTINGS) &&
+        cJSON_GetArraySize(fields) == 1)
+        return phrase_field(fields->child, NULL);
     if (!str_equal(record->kind, "rollout"))
         return phrase_event(operation);
     CLEANUP_FREE char *goal =

@@ -94,7 +94,9 @@ static void say_failures(struct document *document, const struct incident *incid
                           !str_equal(event->label, "Evicted") && !strstr(event->label, "By");
         if (!is_trouble && event->type != EVENT_CONTAINER_EXITED && event->type != EVENT_POD_WARNING)
             continue;
-        bool is_pull = is_trouble && kubelet_reason_is_pull(event->label);
+        bool is_pull = is_trouble ? kubelet_reason_is_pull(event->label)
+                                  : event->warning && event->warning->phrase &&
+                                        str_equal(event->warning->reason, "Failed");
         if (is_pull && has_told_pull)
             continue;
         has_told_pull |= is_pull;

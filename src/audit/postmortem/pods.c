@@ -79,7 +79,7 @@ static void add_row(struct document *document, const struct review *review, cons
     const struct stretch *first = run->first, *last = run->last;
     CLEANUP_FREE char *pod = phrase_object(review, NULL, first->namespace, first->pod);
     CLEANUP_FREE char *images = stretch_images_text(last), *volumes = stretch_volumes_text(run->bound);
-    bool is_older = !first->previous && (first->is_found || first->is_repeated || first->is_ready);
+    bool is_older = stretch_has_older_pod(first);
     bool is_update = first->previous && str_equal(first->previous->uid, first->uid);
     document_cell(document, "%s", pod);
     document_cell(document, "%s %s", phrase_time(review, start_us(first)).text,

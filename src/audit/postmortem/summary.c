@@ -512,7 +512,7 @@ static void add_subtitle(struct document *document, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
     const struct audit_filter *scope = &review->scope;
-    int64_t since_us = scope->since_us && !review->is_about_operation ? scope->since_us : review->first_us;
+    int64_t since_us = scope->since_us && !review->is_about_operation ? scope->since_us : review->first_us ?: scope->since_us;
     document_markup(document, "<p class=\"note\">", "\n");
     document_text(
         document, "This report covers %s to %s.",

@@ -361,6 +361,8 @@ void audit_row_of_operation(const struct audit *audit, const struct model_operat
     bool is_for_people = sheet_is_table(&audit->look);
     bool says_unchanged = is_for_people && is_unchanged(operation);
     cells[OP_TO] = cell_text(says_unchanged ? "unchanged" : operation->go_to);
+    if (is_for_people && json_bool_or(whole->detail, HISTORY_ORPHANS, false))
+        cells[OP_TO] = cell_text("pods and PVCs kept");
     cells[OP_OUTCOME] = cell_with_tone(cell_text(outcome), audit_tone_of(outcome));
     cells[OP_DURATION] = is_open || !model_has_duration(whole)
                              ? cell_null()

@@ -27,16 +27,14 @@ CREATE TEMP TABLE candidate AS
     in_scope(namespace, 0, coalesce(max(begun_us, ended_us), :until)) - in_scope(namespace, begun_us, :until) AS side
   FROM source.operation WHERE in_scope(namespace, 0, :until);
 INSERT OR IGNORE INTO wanted SELECT id FROM candidate WHERE side = 0;
--- A found rollout happened at any time before its entries.
-INSERT OR IGNORE INTO wanted SELECT id FROM candidate JOIN source.operation USING (id) WHERE side = 1 AND outcome = 'found';
 INSERT OR IGNORE INTO wanted SELECT seq FROM source.entry WHERE operation IN wanted;
 
 -- The nearest operations outside the range name the release that ran, and reveal an operation that another leader
--- continued. Their begin and end entries are enough for that.
+-- continued. Their begin and end entries are enough for that. A journal can find a StatefulSet's rollout at any later time.
 CREATE TEMP TABLE neighbor AS
-  SELECT id FROM (SELECT id, row_number() OVER (PARTITION BY namespace, object, name, kind, side ORDER BY id * side) AS distance
+  SELECT id FROM (SELECT *, row_number() OVER (PARTITION BY namespace, object, name, kind, side ORDER BY id * side) AS distance
                   FROM candidate WHERE side <> 0)
-  WHERE distance <= 4;
+  WHERE distance <= 4 OR (object, kind) = ('StatefulSet', 'rollout');
 INSERT OR IGNORE INTO wanted
   SELECT id FROM neighbor UNION ALL
   SELECT coalesce((SELECT seq FROM source.entry WHERE operation = id AND +kind = 'end' ORDER BY seq DESC), id) FROM neighbor;
@@ -54,6 +52,8 @@ INSERT OR IGNORE INTO wanted
   SELECT seq FROM term CROSS JOIN source.entry ON seq <= last AND seq >= coalesce(
     (SELECT coalesce(step, seq) FROM source.entry
      WHERE seq BETWEEN first AND last AND (+kind = 'applied' OR +kind = 'note' AND action = 'member') ORDER BY seq DESC), first);
+-- A recorder has no steps, so its last operation dates the start of a missing journal.
+INSERT OR IGNORE INTO wanted SELECT coalesce((SELECT max(id) FROM source.operation WHERE id BETWEEN first AND last), first) FROM term;
 
 INSERT INTO main.meta SELECT * FROM source.meta;
 INSERT INTO main.entry SELECT * FROM source.entry WHERE seq IN wanted;

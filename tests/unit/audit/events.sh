@@ -66,5 +66,19 @@ check "without the next leader's journal, a result is not known" "2 at_least" \
 use "$scratch/journal-0.6/neosetctl.db"
 check "a journal without a failure lists no failed operation" "" "$(audit list --outcome failed -o name)"
 
+cp tests/golden/audit/statefulset.db "$scratch"
+use "$scratch/statefulset.db"
+report=$(audit postmortem --for sts/db -o markdown)
+check "a StatefulSet has incidents" "not Ready;ExceededQuota" "$(rows incidents '[.reason]' --for sts/db --limit 2)"
+check "and a lost volume" 1 "$(grep -c '^## .*had 1 volume replaced' <<<"$report")"
+check "neoset is not credited with its rollouts" 0 "$(grep -c '| StatefulSet/db.*neoset-controller\|another client' <<<"$report")"
+check "only the user's deletions are warnings" "Pod/db-1;Pod/db-0;Pod/db-1" "$(rows events 'select(.event == "pod-terminating") | [.target]')"
+check "a held rollout is not blamed" 1 "$(grep -c 'ExceededQuota.*which its partition was holding back' <<<"$report")"
+check "an update as a NeoSet is no crash of the StatefulSet" "" "$(rows events 'select(.event == "container-exited") | [.target]')"
+check "both kinds have the whole history" "$(audit list -o name)" "$(audit list -o name --for neo/db)"
+middle=$(audit export events -o json | jq -r '.[1].time')
+check "two ranges add up before the first entry" "$(audit export events -o jsonl)" \
+    "$(audit export events -o jsonl --until "$middle" && audit export events -o jsonl --since "$middle")"
+
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -26,7 +26,7 @@ from pathlib import Path
 from typing import Any, Iterator
 
 AUDIT = Path(os.environ.get("NEOSET_BUILD", "build/gcc"), "neoset-audit").resolve()
-SAMPLES = ["journal-v1/journal.db", "audit/gitlabcore-0.3.db", "audit/members.db",
+SAMPLES = ["journal-v1/journal.db", "audit/gitlabcore-0.3.db", "audit/members.db", "audit/statefulset.db",
            *(f"journal-0.{n}/controller-?.db" for n in range(2, 9))]
 NAMESPACES = ["red", "green", "blue"]
 REPEATS = 6

@@ -976,6 +976,26 @@ static void an_adopted_workload_has_one_history(void **state)
     assert_null(strstr(events, "leader-changed"));
 }
 
+static void recorders_that_become_controllers_leave_no_gap(void **state)
+{
+    (void)state;
+    const struct journal_entry standby = {.kind = JOURNAL_NOTE, .action = "standby"};
+    record_statefulsets(A);
+    append(B, standby);
+    for (int second = 10; second <= 20; second += 10) {
+        at(second);
+        lead(B);
+        record_statefulsets(B);
+    }
+    append(A, standby);
+    at(30);
+    world.epoch = 1; /* the new Lease counts on from A's journal */
+    lead(A);
+    append(B, standby);
+    read_journals("AB");
+    EXPECT(audit_export_events, "event", "leader-changed;leader-changed;");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -1018,6 +1038,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_pod_of_a_statefulset_has_the_rollouts_that_took_it_down, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_suspended_recorder_leaves_one_gap, setup, teardown),
+        cmocka_unit_test_setup_teardown(recorders_that_become_controllers_leave_no_gap, setup, teardown),
         cmocka_unit_test_setup_teardown(an_adopted_workload_has_one_history, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

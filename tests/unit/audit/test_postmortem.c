@@ -1357,6 +1357,7 @@ static void a_brief_full_outage_does_not_hide_a_long_partial_one(void **state)
     struct history *history = *state;
     int64_t repair = history_begin(history, "repair", "db", "{\"replicas\":3}"), down_us = now(history);
     outage(history, repair, "db-0", 1, "PreemptionByScheduler", 0);
+    note(history, repair, "trouble", "db-0", "\"reason\":\"PreemptionByScheduler\"");
     pass(history, 1);
     outage(history, repair, "db-1", 0, "PreemptionByScheduler", 0);
     pass(history, 9);
@@ -1369,7 +1370,7 @@ static void a_brief_full_outage_does_not_hide_a_long_partial_one(void **state)
     up(history, repair, "db-1", down_us + US_PER_S, 120);
     EXPECT(markdown(history, whole_set), "was down for 9.0s, and was degraded for 2m01s",
            "db-1 had the longest outage, of 2m00s", "could not be scheduled (Insufficient cpu)",
-           "- 07:01:55 db-0 went down", "none of its own", "!Who deleted it");
+           "- 07:01:55 db-0 went down", "none of its own", "!Who deleted it", "!| Pod db-0: Preemption");
 }
 
 static void a_recovery_without_an_edit_and_a_second_cause_are_told(void **state)
