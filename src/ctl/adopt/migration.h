@@ -4,12 +4,11 @@
  * volume/backup.h and volume/pods_settled.h. No I/O. The caller frees the returned strings and trees. */
 #pragma once
 
+#include "neoset/model/bodies/edit.h"
 #include "neoset/model/cache/object.h"
 
 #define MIGRATION_LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 #define MIGRATION_HELM_POLICY "helm.sh/resource-policy"
-/* An annotation on a StatefulSet that an undo keeps under OnDelete until its pods have their new label. */
-#define MIGRATION_RETURNING "apps.neo.io/returning"
 
 /* Messages without full stops, in the order of the object's fields. */
 struct migration_list {

@@ -106,6 +106,9 @@ static void take_generation(const struct version *version, const cJSON *object, 
         set->template_hash = 0;
         set->baseline_seq = 0;
     }
+    /* What it brings back is in the NeoSet's history, and its strategy is temporary. */
+    if (set->is_returning || kube_object_annotation(object, MIGRATION_RETURNING))
+        free(STEAL(set->settings));
     compare_settings(version, change);
     free(set->last_edit);
     set->last_edit = xasprintf("%s/%lld", cached->uid, (long long)cached->generation);
@@ -162,5 +165,6 @@ void edits_observe(struct controller *controller, const cJSON *object, bool is_n
         take_generation(&version, object, change);
     else if (is_next && change_cause_differs(&before, &set->observer))
         take_late_cause(&version, object);
+    set->is_returning = kube_object_annotation(object, MIGRATION_RETURNING) != NULL;
     set->is_orphaning |= kube_object_is_deleting(object) && kube_object_has_finalizer(object, "orphan");
 }

@@ -47,6 +47,7 @@ struct recorded_set {
     bool shows_rollout;           /* currentRevision is another one */
     bool is_new;                  /* it was created without pods, and has had no release */
     bool is_orphaning;
+    bool is_returning;    /* it has MIGRATION_RETURNING */
     bool is_behind;       /* it was listed, and not reconciled since */
     const char *wait;     /* what holds its rollout, or NULL */
     int64_t epoch;        /* in which its records were last written */

@@ -163,7 +163,7 @@ static void take_release(struct recorder *recorder, struct recorded_set *set, co
     bool is_running = running && str_equal(json_str(running->detail, HISTORY_IDENTITY), identity);
     bool is_creation =
         set->template_edit && set->template_edit->seen_us && set->template_edit->generation == 1;
-    if (is_running || (is_creation && (set->is_new || !has_pods_to_update(set, group))))
+    if (is_running || set->is_returning || (is_creation && (set->is_new || !has_pods_to_update(set, group))))
         set->noted_number = update->number;
     else
         add_rollout(recorder, set, group, update);

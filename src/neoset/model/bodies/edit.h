@@ -5,6 +5,10 @@
 
 #include "control/change.h"
 
+/* An annotation on a StatefulSet that `adopt --undo` keeps under OnDelete until its pods have their new
+ * label. */
+#define MIGRATION_RETURNING "apps.neo.io/returning"
+
 /* The settings and claim template sizes of a spec, in the spec's shape. The caller frees it. */
 cJSON *edit_settings(const cJSON *spec);
 /* Both are results of edit_settings(). Returns operation details by kind: scale, resize, pause, resume,
