@@ -11,6 +11,7 @@ struct reading {
     const char *actor;
     int64_t taken_over_us;
     int64_t handed_over_us;
+    int64_t ended_us; /* of an observed operation, whose waits can be closed much later; else 0 */
     /* Only for loose waits. */
     const struct audit_filter *scope;
     int result;
@@ -48,6 +49,10 @@ static bool keep_wait(void *context, const struct journal_wait_record *stored)
         (str_equal(wait->outcome, "dropped") && reading->handed_over_us &&
          reading->handed_over_us - wait->end.at_us < US_PER_S))
         bound = BOUND_AT_MOST;
+    if (reading->ended_us && wait->has_end && wait->end.at_us > reading->ended_us) {
+        wait->end.at_us = MAX(reading->ended_us, wait->begin.at_us);
+        wait->spent_us = MIN(wait->spent_us, wait->end.at_us - wait->begin.at_us);
+    }
     int64_t end_us = wait->has_end ? wait->end.at_us : model_known_until_us(reading->audit, reading->journal);
     APPEND(reading->list->items, reading->list->count,
            (struct activity){reading->journal, NULL, wait, &wait->begin, MAX(end_us, wait->begin.at_us),
@@ -70,6 +75,7 @@ int activities_read(const struct audit *audit, const struct model_operation *ope
     for (size_t i = 0; r == 0 && i < operation->part_count; i++) {
         const struct model_part *part = &operation->parts[i];
         struct reading reading = {.audit = audit, .list = ret, .journal = part->journal};
+        reading.ended_us = operation->observed.is_set ? operation->record.ended_us : 0;
         if (operation->takeovers_us) {
             reading.taken_over_us = operation->takeovers_us[i];
             reading.actor = operation->actors[i];

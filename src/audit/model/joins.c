@@ -171,8 +171,13 @@ static int join_candidate(struct joined_object *object, struct candidate *items,
 
 static int compare_identities(const struct candidate *left, const struct candidate *right)
 {
-    return strcmp(left->part.record->kind, right->part.record->kind)
-               ?: strcmp(left->identity ?: "", right->identity ?: "");
+    int order = strcmp(left->part.record->kind, right->part.record->kind);
+    order = order ?: strcmp(left->identity ?: "", right->identity ?: "");
+    /* An annotation makes no new generation. */
+    if (order == 0 && str_equal(left->part.record->go_to, HISTORY_CAUSE_PATH))
+        return strcmp(json_str(left->detail, HISTORY_CAUSE) ?: "",
+                      json_str(right->detail, HISTORY_CAUSE) ?: "");
+    return order;
 }
 
 static int by_identity_found_last(const void *a, const void *b)

@@ -226,6 +226,8 @@ static inline bool model_is_pod_repair(const struct model_operation *operation)
 {
     return str_equal(operation->record.kind, "repair") && str_equal(operation->record.object, "NeoSet");
 }
+/* A StatefulSet's pod was deleted and had no trouble, as when an operator updates it. */
+bool model_is_pod_deletion(const struct model_operation *event);
 static inline bool model_has_duration(const struct model_operation *operation)
 {
     return !operation->observed.lacks_start && !operation->observed.lacks_end &&

@@ -102,6 +102,12 @@ static struct model_operation of_overlap(struct model_notes *notes, const struct
     return event;
 }
 
+bool model_is_pod_deletion(const struct model_operation *event)
+{
+    return event->is_unplanned && str_equal(event->record.object, "StatefulSet") &&
+           str_equal(event->reason, HISTORY_REASON_DELETED);
+}
+
 static int by_start(const void *a, const void *b)
 {
     const struct model_operation *left = a, *right = b;

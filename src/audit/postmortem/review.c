@@ -159,6 +159,8 @@ static enum severity severity_class(const struct model_operation *event)
         return severity_of_failover(model_failover_of(event));
     if (model_overlap_of(event))
         return model_is_troubled(event) ? SEVERITY_TROUBLE : SEVERITY_EDIT;
+    if (model_is_pod_deletion(event) && event->record.ended_us)
+        return SEVERITY_SECONDARY;
     if (model_is_troubled(event) && !is_routine_drain(event))
         return event->is_undo ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
     if (is_removal(event))

@@ -81,7 +81,7 @@ static void answer_who(struct answer *answer, const struct review *review)
         say_who_moved_label(answer, review, change);
         return;
     }
-    if (focus && focus->is_unplanned) {
+    if (focus && focus->is_unplanned && !model_is_pod_deletion(focus)) {
         answer_say(answer, "No change to %s was under way", change ? "the primary" : "this pod");
         return;
     }
@@ -89,7 +89,7 @@ static void answer_who(struct answer *answer, const struct review *review)
     answer_say(answer, "%s", text_or(who, "Not recorded"));
     if (!focus)
         return;
-    if (model_is_pod_repair(focus))
+    if (model_is_pod_repair(focus) || model_is_pod_deletion(focus))
         answer_say(answer,
                    "Only the API server's audit log shows who deleted a pod or requested its eviction");
     if (str_equal(focus->record.kind, HISTORY_KIND_DELETE))
@@ -370,7 +370,8 @@ static void answer_why(struct answer *answer, const struct review *review)
     if (first)
         answer_say(answer, "On %s/%s, first seen at %s", first->kind, first->name,
                    phrase_time(review, first->at_us).text);
-    if (focus->is_recorded && !first && !focus->failure && focus->notes.trouble_count == 0 &&
+    if (focus->is_recorded && !model_is_pod_deletion(focus) && !first && !focus->failure &&
+        focus->notes.trouble_count == 0 &&
         !(focus->notes.outage_count > 0 && model_outage_has_trouble(&focus->notes.outages[0])))
         answer_say(answer, "No container failure was seen. Check the probes and the pod's Events");
     if (focus->failure && !str_equal(focus->failure, focus->reason))

@@ -2,6 +2,7 @@
  *
  * Incidents as the commands present them, from the journals of two controllers that share one clock. */
 #include "history.h"
+#include "postmortem_of.h"
 
 #include "audit/events/export.h"
 #include "audit/model/model.h"
@@ -996,6 +997,40 @@ static void recorders_that_become_controllers_leave_no_gap(void **state)
     EXPECT(audit_export_events, "event", "leader-changed;leader-changed;");
 }
 
+static void two_change_causes_of_one_generation_are_two_edits(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    for (int i = 1; i <= 2; i++) {
+        CLEANUP_FREE char *detail = xasprintf("{\"to\":\"metadata.annotations[kubernetes.io/"
+                                              "change-cause]\",\"identity\":\"u/2\",\"cause\":\"c%d\"}",
+                                              i);
+        end(A, begin(A, "edit", detail), "completed");
+    }
+    read_journals("A");
+    EXPECT(audit_list, "cause", "c2;c1;");
+}
+
+static void an_operators_rollout_is_the_subject_and_its_wait_ends_with_it(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    int64_t rollout = observe_rollout(A, 2, "seen_us", 0, ""), wait = begin_wait(A, rollout, "on-delete", 0);
+    at(5);
+    down(A, 0, 2, ",\"reason\":\"Deleted\"");
+    up(A, 0, 2, 5, "");
+    at(60);
+    journal_wait_end(world.controllers[A].journal, wait, "done");
+    CLEANUP_FREE char *late = xasprintf("{\"found\":true,\"ended_us\":%lld}", time_us(10));
+    append(A, (struct journal_entry){
+                  .kind = JOURNAL_END, .operation = rollout, .action = "completed", .detail = late});
+    at(70);
+    CLEANUP_FREE char *report =
+        postmortem_of(world.controllers[A].path, time_us(70), (struct audit_filter){.namespace = "db"});
+    assert_non_null(strstr(report, "The summary is about rollout"));
+    assert_non_null(strstr(report, "waited for 10.0s, because OnDelete"));
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -1039,6 +1074,9 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_suspended_recorder_leaves_one_gap, setup, teardown),
         cmocka_unit_test_setup_teardown(recorders_that_become_controllers_leave_no_gap, setup, teardown),
+        cmocka_unit_test_setup_teardown(two_change_causes_of_one_generation_are_two_edits, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_operators_rollout_is_the_subject_and_its_wait_ends_with_it, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(an_adopted_workload_has_one_history, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
