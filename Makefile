@@ -544,7 +544,7 @@ clean: ## (develop) remove everything that was built
 # A target's description begins with its group.
 HELP_GROUPS := start:Getting_started test:More_tests real:Tests_on_real_Kubernetes measure:Benchmarks develop:Development install:Installation
 HELP_COLUMNS = awk -F'\t' '{printf "  %-14s %s\n", $$1, $$2}'
-MAIN_TARGETS := all check demo sandbox deps install image deb portable check-one lint format clean
+MAIN_TARGETS := all check demo sandbox deps install image-slim deb portable check-one lint clean
 .PHONY: help help-all
 help: ## (start) list the main targets
 	@for target in $(MAIN_TARGETS); do \
