@@ -8,10 +8,15 @@
 #include "ctl/adopt/adopt.h"
 #include "ctl/convert/patch.h"
 
-static inline bool confirm(void *is_confirmed, const char *question)
+static inline bool agree(void *out, const char *question)
 {
-    (void)question;
-    return *(bool *)is_confirmed;
+    out_say(out, question);
+    return true;
+}
+
+static inline bool decline(void *out, const char *question)
+{
+    return !agree(out, question);
 }
 
 static inline int run_adopt(struct ctl_server *server, const struct options *options, int64_t limit_us,
@@ -20,7 +25,6 @@ static inline int run_adopt(struct ctl_server *server, const struct options *opt
     CLEANUP_JSON cJSON *patches = json_new_array();
     assert_int_equal(convert_patches_read(options, patches, NULL), 0);
     const char *format = option_text(options, "output");
-    bool is_confirmed = option_flag(options, "yes");
     return ctl_adopt(
         &(struct ctl_adopt){
             .server = server,
@@ -33,8 +37,8 @@ static inline int run_adopt(struct ctl_server *server, const struct options *opt
             .goes_back = option_flag(options, "undo"),
             .patches = patches,
             .limit_us = limit_us,
-            .confirm = confirm,
-            .context = &is_confirmed},
+            .confirm = option_flag(options, "yes") ? agree : decline,
+            .context = out},
         err);
 }
 

@@ -39,7 +39,7 @@ static inline void play(const struct table *table, const char *script, struct wo
 static inline bool ends_as(struct world *world, const struct row *row)
 {
     CLEANUP_FREE char *globs = xstrdup(row->output);
-    const char *output = buf_text(&world->output), *wrong = NULL;
+    const char *output = buf_text(&world->output), *wrong = strstr(output, "(null)");
     for (char *rest = globs, *glob = NULL; (glob = strsep(&rest, "|"));)
         if (*glob == '!' ? has_part(output, glob + 1) : !has_part(output, glob))
             wrong = glob;

@@ -5,7 +5,7 @@
  *
  *     create|patch OBJECT MEMBERS   MEMBERS is YAML without its braces; $OBJECT$ in it stands for a UID
  *     delete OBJECT [MEMBERS]       with these DeleteOptions
- *     show OBJECT                   appends its JSON to the output
+ *     show OBJECT                   appends its JSON to the output, or for "journal" the reasons
  *     controller|gc on|off
  *     wait SECONDS
  *     home FOLDER                   where the user's journal is from now on; the one in "damaged" cannot be
@@ -368,6 +368,14 @@ static inline void show_object(struct world *world, const char *name)
     buf_addf(&world->output, "%s: %s\n", name, text);
 }
 
+static inline void show_journal(struct world *world)
+{
+    CLEANUP_FREE char *path = ctl_journal_path(1);
+    buf_addf(&world->output, "reasons: %s\n",
+             journal_fixture_sql(
+                 path, "SELECT group_concat(reason, '; ') FROM entry WHERE kind IN ('intent', 'end')"));
+}
+
 static inline void set_home(const struct world *world, const char *name)
 {
     CLEANUP_FREE char *folder = xasprintf("%s/%s", world->scene.files.folder, name);
@@ -408,6 +416,8 @@ static inline void run_statement(struct world *world, const char *verb, char *re
         write_object(world, "PATCH", rest);
     else if (str_equal(verb, "delete"))
         write_object(world, "DELETE", rest);
+    else if (str_equal(verb, "show") && str_equal(rest, "journal"))
+        show_journal(world);
     else if (str_equal(verb, "show"))
         show_object(world, rest);
     else if (str_equal(verb, "controller") && str_equal(rest, "on"))

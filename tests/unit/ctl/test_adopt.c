@@ -25,7 +25,7 @@ static void the_plan_writes_nothing(void **state)
         {ADOPT DRY, DONE, "",
          "1 pods on revision db-|its template matches|can start *yes|are annotated first|create NeoSet db, "
          "paused|unpause NeoSet|!journal"},
-        {"run adopt db", REFUSED, "", "create NeoSet db*not confirmed|!journal"},
+        {"run adopt db", REFUSED, "", "create NeoSet db*into a NeoSet?*not confirmed|!journal"},
         {ADOPT YAML, DONE, "", "kind: NeoSet|!pause|!annotations"},
         {HELM ADOPT YAML, DONE, "", "helm.sh/resource-policy: keep|!adopts"},
         {HELM ADOPT DRY, DONE, "", "note *Helm"},
@@ -76,7 +76,10 @@ static void a_refusal_writes_nothing(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {"run adopt other --yes", ERROR_NOT_FOUND, "", "kubectl get statefulsets -A"},
+        {"at get sts: reject 403;" ADOPT, ERROR_FORBIDDEN, "", "403"},
+        {HOLD("sts") "; delete sts;" ADOPT, REFUSED, "", "cannot become a NeoSet|!way back"},
+        {HOLD("sts") ";" ADOPT YAML, REFUSED, "", "!kind: "},
+        {"run adopt other" DRY, ERROR_NOT_FOUND, "", "kubectl get statefulsets -A"},
         {ORPHAN("sts") "; wait 1;" CREATE_NEOSET DB_SPEC ";" ADOPT, ERROR_NOT_FOUND, "",
          "there is a NeoSet db"},
         {ORPHANED ORPHAN("neoset") "; wait 1;" RESIZE_BACKUP ADOPT, REFUSED, "", "by an unfinished resize"},
@@ -156,6 +159,7 @@ static void the_statefulset_is_deleted_only_when_the_neoset_can_take_its_pods(vo
         {BEGUN "from dry orphan*: respond metadata: {resourceVersion: '1'};" ADOPT, FAILED,
          THRICE(THRICE(CONFLICT DROP_BACKUP)) CONFLICT, "keeps changing"},
         {"at " LAST_DRY_RUN ": delay 3000;" ADOPT, DONE, ALL, ADOPTED},
+        {"at " LAST_DRY_RUN ": delay 3000 & reject 403;" ADOPT, FAILED, PROTECT CREATE, "403"},
         {"at create backup: delay 3000;" ADOPT, DONE, PROTECT CREATE BACK_UP DROP_BACKUP REST, ADOPTED},
         {"at create backup: reject 409;" ADOPT, DONE, PROTECT CREATE "create backup 409; " REST, ADOPTED},
         {BACKED_UP ADOPT, DONE, DROP_BACKUP REST, ADOPTED},
@@ -173,8 +177,8 @@ static void the_statefulset_is_deleted_only_when_the_neoset_can_take_its_pods(vo
     PVC("data", "db", "1Mi")                                                                                 \
     PVC("data-db-2-0", "db", "1Mi")                                                                          \
     PVC("logs-db-0", "db", "1Mi")                                                                            \
-    PVC("data-db-5", "web", "1Mi") PVC("data-db-6", "db", "1Mi")                                             \
-        HOLD("pvc/data-db-6") "; delete pvc/data-db-6;"
+    PVC("data-db-5", "web", "1Mi")                                                                           \
+    PVC("data-db-6", "db", "1Mi") HOLD("pvc/data-db-6") "; delete pvc/data-db-6;"
 #define WITHOUT_PROTECTION(status)                                                                           \
     "from protect pvc*: reject " #status ";" ADOPT, DONE,                                                    \
         "protect pvc/data-db-0 " #status "; " PROTECT_ORPHANS CREATE REST,                                   \
@@ -202,6 +206,8 @@ static void the_pvcs_are_protected_and_each_expansion_is_announced(void **state)
         {DECLARES("1Gi") ADOPT DRY, DONE, "", ""},
         {DECLARES("1Gi") "from list pvc: reject 403;" ADOPT, ERROR_FORBIDDEN, "", ""},
         {BEGUN DECLARES("2Gi") ADOPT DRY, DONE, "", ""},
+        {OTHER_PVCS "at protect pvc*: " TOUCH("pvc/data-db-0") ";" ADOPT, DONE,
+         "protect pvc/data-db-0 409; " ALL, ""},
         {WITHOUT_PROTECTION(403)},
         {WITHOUT_PROTECTION(422)},
         {WITHOUT_PROTECTION(405)},
@@ -281,6 +287,10 @@ static void a_patch_is_checked_first_and_applied_last(void **state)
          "creating NeoSet db"},
         {"at dry create sts: reject 422;" ADOPT WITH_ANNOTATION, ERROR_INVALID, "",
          "the patched pod template"},
+        {ORPHANED ADOPT WITH_LIMIT, REFUSED, "", "begun without this patch|!can be resumed"},
+        {ADOPT ";" ADOPT WITH_LIMIT DRY, REFUSED, "", "!adopted already"},
+        {ORPHANED ORPHAN("neoset") "; wait 1; at list pod: reject 403;" ADOPT WITH_LIMIT, ERROR_FORBIDDEN, "",
+         ""},
         {BEGUN ADOPT WITH_LIMIT, REFUSED, "", "begun without this patch"},
         {KILLED(ADOPT WITH_LIMIT, "orphan* > get sts") ADOPT WITH_LIMIT, DONE, FINISH, ADOPTED},
         {ORPHANED ORPHAN("neoset") "; wait 1;" ADOPT WITH("\"replicas\":0"), REFUSED, "",
@@ -298,6 +308,7 @@ static void a_signal_does_not_leave_the_pods_without_an_owner(void **state)
     static const struct row rows[] = {
         {"at " CONFIRMED " > get sts: interrupt;" ADOPT, TIMED_OUT, "", "interrupted*no blocking cause"},
         {"at " LAST_DRY_RUN ": interrupt;" ADOPT, TIMED_OUT, PROTECT CREATE, "interrupted: *nothing is lost"},
+        {"at create neoset > get sts: interrupt & reject 403;" ADOPT, FAILED, PROTECT CREATE, "403"},
         {"at orphan*: interrupt;" ADOPT, TIMED_OUT, ALL, "nothing is left to do|" ADOPTED},
         {"gc off; at orphan* > get sts > get sts: interrupt & gc on;" ADOPT, TIMED_OUT, ALL, ADOPTED},
         {ORPHANED "at patch neoset: interrupt;" ADOPT, TIMED_OUT, FINISH, ADOPTED},

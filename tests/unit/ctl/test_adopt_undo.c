@@ -31,7 +31,7 @@ static void the_plan_writes_nothing(void **state)
     static const struct row rows[] = {
         {UNDO DRY, DONE, "",
          "can start *yes|create StatefulSet db from|!ControllerRevision|!Helm|!lost*lost|!journal"},
-        {"run adopt --undo db", REFUSED, "", "not confirmed|!journal"},
+        {"run adopt --undo db", REFUSED, "", "back to a StatefulSet?*not confirmed|!journal"},
         {UNDO YAML, DONE, "", "kind: StatefulSet|!can start"},
         {"patch neoset spec: {updateStrategy: {maxUnavailable: 2}};" UNDO DRY, DONE, "",
          "lost *maxUnavailable"},
@@ -98,7 +98,7 @@ static void the_neoset_is_deleted_only_with_a_backup_of_that_version(void **stat
     static const struct row rows[] = {
         {UNDO "; show sts", DONE, ALL, "the same 1 pod*none restarted|\"type\":\"RollingUpdate\"|" UNDONE},
         {SAVED "show backup", FAILED, PROTECT_ORPHANS BACK_UP "orphan neoset 403; ",
-         "\"updateRevision\":\"db-|!ownerReferences"},
+         "\"updateRevision\":\"db-|!ownerReferences|!deleted, its pods"},
         {SAVED UNDO, DONE, DELETE FINISH, "journal: completed." NOTHING_LOST},
         {SAVED UNOBSERVED UNDO "; show sts", DONE, DROP_BACKUP REST, "\"revisionHistoryLimit\":4|" UNDONE},
         {SAVED "patch backup metadata: {labels: {apps.neo.io/resize-of: other}};" UNDO, DONE,
@@ -121,7 +121,8 @@ static void the_neoset_is_deleted_only_with_a_backup_of_that_version(void **stat
         {"at orphan*: lose request & kill;" UNDO ";" UNDO, DONE, "patch neoset; " DROP_BACKUP REST, UNDONE},
 
         /* The garbage collector deletes, instead of orphaning, a dependent that it has not seen yet. */
-        {UNOBSERVED "at dry orphan*: delay 6000;" UNDO " --timeout 4", TIMED_OUT, "", "it gets five seconds"},
+        {UNOBSERVED "at dry orphan*: delay 6000;" UNDO " --timeout 4", TIMED_OUT, "",
+         "waiting: *it gets five seconds|!waiting*waiting"},
         {UNOBSERVED UNDO " --timeout 8", DONE, ALL, "not yet: |" UNDONE},
         {TWO_PODS "delete pod/db-0 gracePeriodSeconds: 0; wait 1;" UNDO BRIEFLY, TIMED_OUT, "",
          "db-0 is less than five seconds old"},
@@ -230,6 +231,7 @@ static void a_statefulset_gets_no_work_that_needs_the_neosets_safeguards(void **
     "gc off; patch pod/db-0 metadata: {ownerReferences: [{apiVersion: apps.neo.io/v1alpha1, kind: NeoSet, "  \
     "name: db, uid: x}]};"
 #define HOOK_POD POD("db-hook-x", "labels: {apps.neo.io/hook-for: db}")
+#define UP_TO_THE_CREATE "at create sts: reject 403;" UNDO, FAILED, "delete revision; create sts 403; ", ""
 #define END STRATEGY MANAGERS DROP_BACKUP
 
 static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
@@ -240,10 +242,16 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
         {DELETED POD("db-1", "labels: {app: db}") REFUSES("db-1 is not among the replicas")},
         {DELETED PODS_HAVE(TERMINATING) REFUSES("deleted on purpose")},
         {DELETED PODS_HAVE("metadata: {name: other}") REFUSES("deleted on purpose")},
-        {TWO_PODS "controller off;" SPEC("replicas: 1") DELETED "at create sts: reject 403;" UNDO, FAILED,
-         "delete revision; create sts 403; ", ""},
+        {TWO_PODS "controller off;" SPEC("replicas: 1") DELETED UP_TO_THE_CREATE},
         {"controller off; at orphan*: delete pod/db-0 gracePeriodSeconds: 0;" UNDO, DONE,
          PROTECT_ORPHANS BACK_UP DELETE "delete revision; " CREATE END, ""},
+        {DELETED RUNS_OLDER PODS_HAVE("status: {phase: Failed}") UP_TO_THE_CREATE},
+        {DELETED RUNS_OLDER
+         "from list revision: respond data: {status: {updateRevision: older}};" UP_TO_THE_CREATE},
+        {DELETED STILL_OWNED "at patch pod*: " TOUCH("pod/db-0") ";" UNDO, DONE,
+         "patch pod/db-0 409; patch pod/db-0; " FINISH, UNDONE},
+        {DELETED STILL_OWNED RUNS_OLDER "at patch pod*: " TOUCH("pod/db-0") ";" UNDO, FAILED,
+         "patch pod/db-0 409; patch pod/db-0; ", "does not run the template"},
         {DELETED STILL_OWNED UNDO, DONE, "patch pod/db-0; " FINISH, UNDONE},
         {DELETED STILL_OWNED "at patch pod*: reject 403;" UNDO, FAILED, "patch pod/db-0 403; ", ""},
         {DELETED "at delete revision: " TOUCH("revision") ";" UNDO, DONE, "delete revision 409; " FINISH,
@@ -270,8 +278,13 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
         {CREATED "patch sts spec: {minReadySeconds: 1}; wait 2;" UNDO, DONE, LABEL END, UNDONE},
         {CREATED IMAGE("sts", "db:2") "; wait 1; at patch sts: reject 403;" UNDO, FAILED, "patch sts 403; ",
          "another client changed the template"},
-        {LABELLED "patch sts spec: {updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 7}}}; "
-                  "wait 1;" UNDO "; show sts",
+        {SPEC("updateStrategy: {partition: 3}") "wait 1;" UNDO "; show sts", DONE, ALL, "\"partition\":3"},
+        {LABELLED PODS_HAVE(TERMINATING) "from get sts: respond status: {updatedReplicas: 0};" UNDO, DONE,
+         END, ""},
+        {SPEC("updateStrategy: {partition: 3}") "wait 1;" LABELLED
+                                                "patch sts spec: {updateStrategy: {type: RollingUpdate, "
+                                                "rollingUpdate: {partition: 7}}}; "
+                                                "wait 1;" UNDO "; show sts",
          DONE, END, "\"partition\":7"},
         {LABELLED "from list revision: respond data: {metadata: {managedFields: []}, spec: {updateStrategy: "
                   "null}};" UNDO "; show sts",
@@ -283,6 +296,11 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
         /* What neoset-controller would have done. */
         {CREATED CLOSED_GATE UNDO, DONE, "patch pod/db-0/status; " LABEL END, UNDONE},
         {CREATED CLOSED_GATE "at patch pod*: reject 403;" UNDO, FAILED, "patch pod/db-0/status 403; ", ""},
+        {LABELLED HOOK_POD "at delete pod*: " TOUCH("pod/db-hook-x") "; wait 10;" UNDO, DONE,
+         STRATEGY MANAGERS "delete pod/db-hook-x 409; delete pod/db-hook-x; " DROP_BACKUP,
+         "!helper pod*helper pod"},
+        {LABELLED "at patch sts > patch sts > list pod > list pod: reject 403;" UNDO, FAILED,
+         STRATEGY MANAGERS, "403"},
         {LABELLED HOOK_POD UNDO, DONE, STRATEGY MANAGERS "delete pod/db-hook-x; " DROP_BACKUP, ""},
         {LABELLED HOOK_POD "at delete pod*: reject 403;" UNDO, FAILED,
          STRATEGY MANAGERS "delete pod/db-hook-x 403; ", ""},
@@ -309,6 +327,8 @@ static void the_statefulsets_own_backup_counts_or_else_the_newest(void **state)
          "nothing to undo"},
         {BACKUP("a", "1", "old") "patch backup metadata: {labels: null};" UNDO YAML, DONE, "",
          "nothing to undo"},
+        {ADOPT ";" ORPHAN("neoset") "; wait 1;" PODS_HAVE("metadata: {name: db-1}")
+             REFUSES("db-1 is not among the replicas")},
         {ADOPT ";" ORPHAN("neoset") "; wait 1;" UNDO, DONE, FINISH,
          "StatefulSet db owns the pods again|" UNDONE},
     };
@@ -331,6 +351,8 @@ static void beside_a_statefulset_only_an_unused_neoset_is_deleted(void **state)
          DONE, "", "!resource-policy"},
         {BEGUN UNDO, DONE, "delete neoset; ", "is unfinished|journal: superseded completed." NOTHING_LOST},
         {BACKED_UP "gc off;" UNDO, DONE, "delete neoset; " DROP_BACKUP, "\nmanifest backup deleted|" UNDONE},
+        {"at list pod: reject 403;" UNDO DRY, ERROR_FORBIDDEN, "", "!nothing to undo"},
+        {BEGUN "at list pod: reject 403;" UNDO, ERROR_FORBIDDEN, "", ""},
         {CREATE_NEOSET DB_SPEC ";" UNDO DRY, BESIDE},
         {"at " CONFIRMED ": " CREATE_NEOSET DB_SPEC ";" UNDO, BESIDE},
         {BEGUN NEOSET_OWNS_A_POD ";" UNDO DRY, BESIDE},

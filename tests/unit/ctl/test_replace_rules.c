@@ -152,6 +152,7 @@ static void each_refusal_names_its_cause(void **state)
         {"'pods.0.metadata.labels.role':'replica'," MISSING ",'set.spec.updateStrategy':{}", NULL},
         {FAILING("2"), NULL},
         {UNSCHEDULED, NULL},
+        {UNSCHEDULED "," NODE("Unknown"), NULL},
         {MISSING, NULL},
         {HOOK("2", "Failed"), NULL},
 
@@ -343,6 +344,9 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
                        LAST_HAS("class old, 4Gi"));
     assert_differences("'claims.2.spec.storageClassName':null", LAST_HAS("4Gi"));
     assert_differences("'claims.2.spec':{}", LAST_HAS("no size"));
+    assert_differences("'claims':[" CLAIM("0") "],'claims.0.spec.storageClassName':null,'set.spec."
+                                               "volumeClaimTemplates.0.spec.storageClassName':''",
+                       "[]");
     assert_differences("'claims.2.spec':{'storageClassName':''}", LAST_HAS("no class, no size"));
 }
 

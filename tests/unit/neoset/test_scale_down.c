@@ -323,6 +323,7 @@ static void a_pod_is_deleted_only_after_its_hook(void **state)
         {"rrrr", TO(4) HOOKS PDB, REMOVAL(3, "Succeeded"), .actions = "reserve; "},
         {"rrrr", TO(4) HOOKS PDB, REMOVAL(3, FAILED_LONG_AGO), .actions = "reserve; "},
         {"rrrr", TO(4) HOOKS PDB, REMOVAL(3, "Failed"), .actions = ""},
+        {"rrrr", TO(4) HOOKS PDB, REMOVAL(3, "Running"), .actions = ""},
         {"rrr-", TO(4) HOOKS PDB, REMOVAL(3, FAILED_LONG_AGO), .actions = "hook db-3; "},
     };
     CLEANUP_FAKE struct fake *fake = make_running(PODS, "[]");
