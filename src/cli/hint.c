@@ -51,9 +51,9 @@ static void add_flag(struct buf *text, const char *name, const char *value)
         buf_addf(text, " --%s %s", name, word);
 }
 
-void hint_add_message(struct buf *out, const char *message)
+char *hint_with_flags(const char *message)
 {
-    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    struct buf text = BUF_INIT(SIZE_MAX);
     for (const char *word = message; *word;) {
         size_t length = strcspn(word + 1, " `(") + 1;
         const char *name = strchr(" `(", *word) ? word + 1 : word;
@@ -68,7 +68,13 @@ void hint_add_message(struct buf *out, const char *message)
         }
         word += length;
     }
-    escape_plain(out, buf_text(&text));
+    return buf_take(&text);
+}
+
+void hint_add_message(struct buf *out, const char *message)
+{
+    CLEANUP_FREE char *text = hint_with_flags(message);
+    escape_plain(out, text);
 }
 
 void hint_add_line(struct buf *out, const char *format, ...)

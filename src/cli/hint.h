@@ -16,7 +16,9 @@ struct hint_flags {
 
 /* For main(). Borrows the texts. */
 void hint_set_flags(struct hint_flags flags);
-/* As escape_plain(), and adds the flags to each hint. Not for logs or other quoted text. */
+/* A copy with the flags in each hint. Not for logs or other quoted text. The caller frees it. */
+char *hint_with_flags(const char *message);
+/* Adds that copy with escape_plain(). */
 void hint_add_message(struct buf *out, const char *message);
 /* The same for a formatted line, which gets a newline. */
 __attribute__((format(printf, 2, 3))) void hint_add_line(struct buf *out, const char *format, ...);

@@ -2,6 +2,7 @@
 #include "ctl/release.h"
 
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "ctl/status/leader.h"
 #include "ctl/status/report.h"
 #include "release/view/view.h"
@@ -192,7 +193,7 @@ int ctl_release_frame(const struct ctl_follow *what, struct ctl_frame *frame, st
     const char *const details[] = {view->upgrade_detail, repeats_upgrade(view) ? "" : view->message};
     for (size_t i = 0; view->is_observed && i < ARRAY_SIZE(details); i++) {
         buf_add_text(&text, *details[i] ? " - " : "");
-        escape_plain(&text, details[i]);
+        hint_add_message(&text, details[i]);
     }
     frame->line = buf_take(&text);
     if (report.is_unattended)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/time_text.h"
+#include "cli/hint.h"
 #include "cli/short.h"
 #include "ctl/plan/internal.h"
 #include "volume/decide/decide.h"
@@ -200,8 +201,9 @@ static void show_row(struct sheet *sheet, const struct planned *planned, const s
     const struct downtime *down =
         downtime_applies(row) ? &planned->downtimes[row->action] : &(struct downtime){0};
     bool is_marked = forecast->is_unchecked && row->action != FORECAST_UNCHECKED;
-    CLEANUP_FREE char *why = xasprintf("%s%s", row->why, is_marked ? "; unchecked" : "");
-    CLEANUP_FREE char *short_why = short_images_in(why);
+    CLEANUP_FREE char *text = xasprintf("%s%s", row->why, is_marked ? "; unchecked" : "");
+    CLEANUP_FREE char *short_text = short_images_in(text);
+    CLEANUP_FREE char *why = hint_with_flags(text), *short_why = hint_with_flags(short_text);
     CLEANUP_FREE char *down_text = downtime_text(row, down);
     struct sheet_cell cells[] = {cell_text(planned->object),
                                  cell_text(planned->namespace),

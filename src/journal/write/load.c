@@ -42,10 +42,11 @@ static int each_row(struct journal *journal, const char *sql, int64_t parameter,
 
 static int corrupt(const struct journal *journal, int64_t seq, const char *what, struct error **err)
 {
+    CLEANUP_FREE char *word = str_shell_word(journal->place.path);
     return error_set(err, ERROR_CORRUPT,
-                     "journal %s: entry %lld %s: run `neoset-audit verify` for details; restore a backup, or "
-                     "move the file away to begin a new history",
-                     journal->place.path, (long long)seq, what);
+                     "journal %s: entry %lld %s: run `neoset-audit verify --journal %s` for details; restore "
+                     "a backup, or move the file away to begin a new history",
+                     journal->place.path, (long long)seq, what, word);
 }
 
 static const char *text(sqlite3_stmt *statement, int column)
