@@ -34,9 +34,10 @@ static int teardown(void **state)
 }
 
 /* Of neosetctl's. */
-static int count_requests(const struct stage *stage)
+static int count_requests(const struct stage *stage, const char *pattern)
 {
-    CLEANUP_FREE char *line = xasprintf("grep -c '\"userAgent\":\"neoset/' %s/audit.log", stage->folder);
+    CLEANUP_FREE char *line =
+        xasprintf("grep '\"userAgent\":\"neoset/' %s/audit.log | grep -c '%s'", stage->folder, pattern);
     FILE *pipe = popen(line, "r");
     assert_non_null(pipe);
     int count = -1;
@@ -60,11 +61,14 @@ static void volumes_grow_and_the_next_apply_changes_nothing(void **state)
     assert_int_not_equal(stat(stage->journal, &status), 0);
     CLEANUP_FREE char *planned = set_text(stage);
     assert_string_equal(planned, before);
-    int before_it = count_requests(stage);
+    int before_it = count_requests(stage, "");
     expect_resize(stage, "converge", IN_TIME, 0, "the same 3 pods, none restarted", NULL);
-    int requests = count_requests(stage) - before_it;
+    int requests = count_requests(stage, "") - before_it;
     print_message("    %d requests for 3 claims, waiting included\n", requests);
-    assert_in_range(requests, 20, 3 * 3 + 44 + 30); /* per PVC: dry run, expansion, annotations */
+    /* A race with the storage driver costs the patch, a read of the PVC, and the four reads of a pass. */
+    requests -= 6 * count_requests(stage, "persistentvolumeclaims/.*\"code\":409");
+    /* Per PVC: dry run, expansion, annotations. The pods and the revision are annotated after one dry run. */
+    assert_in_range(requests, 20, 3 * 3 + (1 + 3 + 1) + 44 + 30);
     assert_converged(stage, pods, "2Gi");
     CLEANUP_FREE char *after = set_text(stage);
     kubectl_apply(stage, "me");
