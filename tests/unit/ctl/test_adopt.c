@@ -143,6 +143,8 @@ static void the_statefulset_is_deleted_only_when_the_neoset_can_take_its_pods(vo
          TIMED_OUT, "", "invalid spec"},
         {BEGUN IMAGE("sts", "db:2") "; wait 20;" ADOPT "; show neoset", DONE, PROTECT_ORPHANS PATCH REST,
          "updated to match|\"image\":\"db:2\""},
+        {BEGUN IMAGE("sts", "db:2") "; wait 20; controller off;" ADOPT BRIEFLY, TIMED_OUT,
+         PROTECT_ORPHANS PATCH, "has not seen NeoSet db"},
         {BEGUN "from " CONFIRMED " > get sts: respond status: {updateRevision: null};" ADOPT, REFUSED, "",
          "does not exist"},
         {"at protect pvc*: " TOUCH("pvc/data-db-0") ";" ADOPT, DONE, "protect pvc/data-db-0 409; " ALL,

@@ -101,6 +101,8 @@ static struct replacement replacement_of(const cJSON *world, struct set_view *se
 #define TWO_DOWN                                                                                             \
     "'set.spec.replicas':5,'pods':[" PODS                                                                    \
     "," POD("3", "replica") "," POD("4", "replica") "]," FAILING("2") "," FAILING("3")
+/* After TWO_DOWN: the ordinals are 1 to 5, and db-5 is the primary. */
+#define FROM_ONE "'set.spec.ordinals':{'start':1},'pods.0.metadata.name':'db-5'"
 #define PARALLEL "'set.spec.podManagementPolicy':'Parallel'"
 #define CONFIRMED "'confirmed':true"
 #define EXPANDED "'claims.2.spec.resources.requests.storage':'50Gi'"
@@ -196,6 +198,8 @@ static void each_refusal_names_its_cause(void **state)
         {TWO_DOWN "," CONFIRMED, NULL},
         {TWO_DOWN "," CONFIRMED ",'claims.1.metadata.name':'data-db-3','claims.1.status':{'phase':'Lost'}",
          NULL},
+        {TWO_DOWN "," CONFIRMED "," FROM_ONE, NULL},
+        {TWO_DOWN "," CONFIRMED "," FROM_ONE ",'pods.3.metadata.labels.role':'primary'", "db-3 is not Ready"},
         {TWO_DOWN "," CONFIRMED "," CRASHED("4"), "every other pod must be available"},
         {TWO_DOWN "," CONFIRMED ",'set.status.availableReplicas':2", "counts only 2"},
         {TWO_DOWN "," CONFIRMED "," FAILING("4"), "every other pod must be available"},

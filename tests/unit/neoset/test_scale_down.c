@@ -368,6 +368,11 @@ static void a_pod_is_deleted_only_once_all_its_pvcs_have_the_right_owner(void **
         {"rrrr", TO(2) DELETE HOOKS, REMOVAL(3, "Running"), .actions = ""},
         {"rrrr", TO(2) DELETE HOOKS, REMOVAL(3, "Succeeded"), .actions = "own data-db-3; own log-db-3; "},
         {"rrrr", TO(2) DELETE HOOKS, REMOVAL(3, "Succeeded"), "delete db-3; ", .owned = "data-db-3 log-db-3"},
+        /* The range of ordinals decides, and not the number of replicas. */
+        {"-rrr", TO(3) ", ordinals: {start: 1}" DELETE, "", .actions = ""},
+        {"-rrr", TO(3) ", ordinals: {start: 1}" DELETE, "", "release log-db-3; ", .owned = "log-db-3"},
+        {"-rrr", TO(2) ", ordinals: {start: 1}" DELETE, "", .actions = "own data-db-3; own log-db-3; "},
+        {"rrrr", TO(3) ", ordinals: {start: 1}" DELETE, "", .actions = "own data-db-0; own log-db-0; "},
         /* A pod that is wanted again keeps its data. */
         {"rrrr", TO(4) DELETE HOOKS, REMOVAL(3, "Succeeded"), .actions = "delete db-3; "},
         {"rrrr", TO(4) DELETE HOOKS, REMOVAL(3, "Succeeded"), "release log-db-3; ", .owned = "log-db-3"},
