@@ -322,6 +322,19 @@ SCENARIO(failed_lists_do_not_turn_an_orphaning_into_an_uninstall)
     assert_true(exists(CLASS) && exists(ELSEWHERE) && exists(GITALY));
 }
 
+/* The kinds are listed in batches, and discovery names this one last. */
+SCENARIO(an_orphan_in_the_last_list_prevents_every_delete)
+{
+    prepare(UNINSTALL);
+    serve_gateway_kind("Zone", "zones", "Namespaced");
+    add_leftover(GATEWAY "/zones/orphan",
+                 "apiVersion: gateway.networking.k8s.io/v1, kind: Zone, metadata: {ownerReferences: null}",
+                 NULL);
+    resume();
+    expect_finished("one orphan", ORPHANING, NULL);
+    assert_string_equal(writes_to(GATEWAY "/zones/orphan"), "");
+}
+
 SCENARIO(an_object_that_changes_before_its_delete_is_judged_again)
 {
     static const struct {
@@ -421,6 +434,7 @@ int main(void)
         release_test(a_cleanup_does_not_need_to_get_what_it_has_deleted),
         release_test(an_unavailable_api_is_left_only_to_a_garbage_collector_that_reaches_it),
         release_test(failed_lists_do_not_turn_an_orphaning_into_an_uninstall),
+        release_test(an_orphan_in_the_last_list_prevents_every_delete),
         release_test(an_object_that_changes_before_its_delete_is_judged_again),
         release_test(a_dropped_migration_finishes_before_it_is_deleted),
         release_test(an_upgrade_deletes_nothing_before_its_last_stage),
