@@ -47,14 +47,14 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
 int audit_add_own_journal(struct audit *audit, const char *path, struct error **err);
 /* The backup at path was just copied from a running controller, so its newest run lives. */
 void audit_assume_live(struct audit *audit, const char *path);
-enum audit_role { ROLE_CONTROLLER, ROLE_RECORDING_CONTROLLER, ROLE_RECORDER };
-/* Of the term that began with this `epoch` entry. A recorder ran with --history-only, and has its own Lease.
- */
-enum audit_role audit_role_of_term(const struct audit_journal *journal, int64_t seq);
+/* Of the term that began with this `epoch` entry: 0 for a controller. For a recorder, which ran with
+ * --history-only, a hash of its Lease or else its journal. Only terms of one election take over from each
+ * other. */
+uint64_t audit_election_of_term(const struct audit_journal *journal, int64_t seq);
 bool audit_records_statefulsets(const struct audit *audit);
 static inline bool audit_is_recorder(const struct audit_journal *journal, int64_t seq)
 {
-    return journal->records_statefulsets && audit_role_of_term(journal, seq) == ROLE_RECORDER;
+    return audit_election_of_term(journal, seq) != 0;
 }
 void audit_close(struct audit *audit);
 void audit_say(const struct audit *audit, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <uthash.h>
 
 void audit_say(const struct audit *audit, const char *format, ...)
 {
@@ -171,33 +172,44 @@ static bool take_writer(void *context, const struct journal_run_record *run)
     return false;
 }
 
-static bool take_role(void *context, const struct journal_entry *entry)
+static bool take_recording(void *context, const struct journal_entry *entry)
 {
     if (!str_equal(entry->action, HISTORY_NOTE_RECORDING))
         return entry->kind != JOURNAL_EPOCH;
-    CLEANUP_JSON cJSON *detail = record_detail(entry);
-    *(enum audit_role *)context =
-        json_bool_or(detail, HISTORY_ONLY, false) ? ROLE_RECORDER : ROLE_RECORDING_CONTROLLER;
+    *(cJSON **)context = record_detail(entry);
     return false;
 }
 
-/* Notes have no index, but this one is among the first entries of its term. */
-enum audit_role audit_role_of_term(const struct audit_journal *journal, int64_t seq)
+/* The detail of the `recording` note, or NULL. Notes have no index, but this one is among the first entries
+ * of its term. */
+static cJSON *read_recording(const struct audit_journal *journal, int64_t seq)
 {
     enum { FIRST_ENTRIES = 100 };
-    enum audit_role role = ROLE_CONTROLLER;
+    cJSON *detail = NULL;
     const struct journal_entry_filter first = {.after_seq = seq,
                                                .through_seq = seq + FIRST_ENTRIES,
                                                .kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE) |
                                                         JOURNAL_KIND_BIT(JOURNAL_EPOCH)};
-    (void)journal_read_entries(journal->reader, &first, take_role, &role, NULL);
-    return role;
+    (void)journal_read_entries(journal->reader, &first, take_recording, (void *)&detail, NULL);
+    return detail;
+}
+
+uint64_t audit_election_of_term(const struct audit_journal *journal, int64_t seq)
+{
+    CLEANUP_JSON cJSON *detail = journal->records_statefulsets ? read_recording(journal, seq) : NULL;
+    if (!json_bool_or(detail, HISTORY_ONLY, false))
+        return 0;
+    const char *name = json_str(detail, HISTORY_LEASE) ?: journal->meta->path;
+    unsigned hash = 0;
+    HASH_VALUE(name, strlen(name), hash);
+    return (uint64_t)hash + 1;
 }
 
 static bool take_term(void *context, const struct journal_entry *epoch)
 {
     struct audit_journal *journal = context;
-    journal->records_statefulsets = audit_role_of_term(journal, epoch->seq) != ROLE_CONTROLLER;
+    CLEANUP_JSON cJSON *detail = read_recording(journal, epoch->seq);
+    journal->records_statefulsets = detail != NULL;
     return !journal->records_statefulsets;
 }
 

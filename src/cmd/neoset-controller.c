@@ -363,6 +363,8 @@ static int run(struct program *program, struct error **err)
         result = open_journal(program, err);
     if (result == 0 && program->settings.is_history_only)
         result = refuse_open_steps(program, err);
+    if (result == 0 && program->settings.is_history_only && !program->settings.context)
+        result = recorder_check_cluster(program->journal, kube_client_config(program->client), err);
     if (result == 0)
         result = listen_on(program, err);
     if (result == 0)

@@ -77,6 +77,7 @@ enum { HISTORY_CHANGES_MAX = 32 };
 /* Action of a `note`: this term records StatefulSets, in one namespace or in all. */
 #define HISTORY_NOTE_RECORDING "recording"
 #define HISTORY_NAMESPACE "namespace"
+#define HISTORY_LEASE "lease"       /* "<namespace>/<name>"; absent without one */
 #define HISTORY_ONLY "history_only" /* true: the process reconciles nothing */
 /* Action of a `note`: StatefulSets were not watched. It is repeated with until_us when the gap ends. */
 #define HISTORY_NOTE_GAP "gap"

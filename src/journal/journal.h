@@ -195,6 +195,8 @@ void journal_wait_hold(struct journal *journal, int64_t wait, const char *reason
 void journal_wait_go(struct journal *journal, int64_t wait);
 /* outcome: "done", "expired", "dropped" ... */
 void journal_wait_end(struct journal *journal, int64_t wait, const char *outcome);
+/* Ends the operation's open waits with this action. Does nothing for operation 0. */
+void journal_waits_end(struct journal *journal, int64_t operation, const char *action, const char *outcome);
 /* Every open wait, also of ended runs. */
 void journal_open_waits_each(const struct journal *journal,
                              void (*each)(void *context, int64_t wait, const char *action, const char *object,

@@ -59,7 +59,9 @@ void events_add_edit(struct events *events, const struct model_operation *operat
     event.request = operation->request;
     CLEANUP_FREE char *rest = describe_edit(operation);
     CLEANUP_FREE char *delay = NULL;
-    if (delay_us > 0 && !operation->is_edit)
+    if (operation->observed.lacks_start)
+        delay = xstrdup(". That was not observed, and can have been later");
+    else if (delay_us > 0 && !operation->is_edit)
         delay = xasprintf(". Its %s began %s later", phrase_noun(operation),
                           phrase_duration(delay_us, BOUND_EXACT).text);
     else if (delay_us > 0)
@@ -363,8 +365,7 @@ void events_add_restart(struct events *events, const struct restart *restart)
     event_set_duration(&event, restart->until_us - restart->since_us, restart->bound);
     bool is_same = str_equal(restart->previous, restart->next);
     const char *verb = !is_same ? " took over" : strstr(restart->how, "Lease") ? "led again" : "restarted";
-    events_add(events, event, "%s %s %s, and %s%s after %s without a %s", role, restart->previous,
+    events_add(events, event, "%s %s %s, and %s%s after %s without a leader", role, restart->previous,
                restart_how_text(restart), is_same ? "" : restart->next, verb,
-               phrase_duration(event.duration_us, event.bound).text,
-               restart->is_of_recorder ? "record" : "leader");
+               phrase_duration(event.duration_us, event.bound).text);
 }

@@ -13,9 +13,9 @@ struct term {
     const struct audit_journal *journal;
     int64_t epoch, seq;
     int64_t begun_us;
-    int64_t last_seq; /* 0: the journal's newest entry */
-    bool is_recorder; /* it counts the epochs of another Lease than a controller */
-    bool is_pruned;   /* its start was removed */
+    int64_t last_seq;  /* 0: the journal's newest entry */
+    uint64_t election; /* each counts its own epochs */
+    bool is_pruned;    /* its start was removed */
 };
 
 struct search {
@@ -39,7 +39,7 @@ static bool add_term(void *context, const struct journal_entry *entry)
                          .epoch = entry->epoch,
                          .seq = entry->seq,
                          .begun_us = entry->at_us,
-                         .is_recorder = audit_is_recorder(search->journal, entry->seq),
+                         .election = audit_election_of_term(search->journal, entry->seq),
                          .is_pruned = entry->kind != JOURNAL_EPOCH});
     return true;
 }
@@ -155,8 +155,7 @@ static int report_current(const struct search *search, struct error **err)
     enum { TAIL_ENTRIES = 1000 };
     const struct term *last = NULL;
     for (size_t i = 0; i < search->count; i++)
-        if (!last || search->terms[i].epoch >= last->epoch ||
-            search->terms[i].is_recorder != last->is_recorder)
+        if (!last || search->terms[i].epoch >= last->epoch || search->terms[i].election != last->election)
             last = &search->terms[i];
     bool is_standby = false;
     int r = 0;

@@ -18,7 +18,8 @@ void observed_date_start(struct join *join, const cJSON *begin)
     join->observed =
         (struct model_observed){.is_set = true,
                                 .is_found = json_bool_or(begin, HISTORY_FOUND, false),
-                                .lacks_start = edit_us == 0 && !model_is_edit_kind(record->kind)};
+                                .lacks_start = edit_us == 0 && (!model_is_edit_kind(record->kind) ||
+                                                                json_get(begin, HISTORY_AFTER_US))};
     /* Retention begins an operation again, without what happened until then. */
     if (!json_get(begin, "first_begun_us"))
         record->begun_us =
@@ -35,6 +36,7 @@ void observed_date_end(struct join *join, struct journal_operation_record *part,
             json_bool_or(end, HISTORY_FOUND, false) || str_equal(part->outcome, HISTORY_FOUND);
     if (join->observed.is_found || model_is_edit_kind(part->kind))
         part->ended_us = begun_us;
+    join->observed.lacks_end |= join->observed.lacks_start && model_is_edit_kind(part->kind);
 }
 
 const char *observed_hold_text(const char *action)

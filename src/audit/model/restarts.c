@@ -156,14 +156,14 @@ static int add_restart(const struct terms *terms, const struct term *previous, c
     return r;
 }
 
-/* A recorder and a controller do not take over from each other, unless they share a journal. */
+/* Terms of two elections do not take over from each other, unless they share a journal. */
 static const struct term *find_previous(const struct terms *terms, size_t index)
 {
     const struct term *next = &terms->items[index];
-    bool is_recorder = audit_is_recorder(next->journal, next->seq);
+    uint64_t election = audit_election_of_term(next->journal, next->seq);
     for (size_t i = index; i-- > 0;) {
         const struct term *term = &terms->items[i];
-        if (audit_is_recorder(term->journal, term->seq) == is_recorder)
+        if (audit_election_of_term(term->journal, term->seq) == election)
             return term;
         if (term->journal == next->journal)
             return i + 1 == index ? term : NULL;

@@ -181,6 +181,17 @@ static void find_abandoned_outages(struct model_operation *operation)
     }
 }
 
+/* A StatefulSet has no progress deadline, so a rollout that is stuck on a readiness probe never fails. */
+static void find_stuck_pods(struct model_operation *operation)
+{
+    for (size_t i = 0; i < operation->notes.outage_count; i++) {
+        const struct model_outage *outage = &operation->notes.outages[i];
+        if (outage->is_open && outage->up_us - outage->down_us > PLANNED_OUTAGE_MAX_US)
+            add_not_ready(operation, outage->pod, outage->down_us + PLANNED_OUTAGE_MAX_US,
+                          PLANNED_OUTAGE_MAX_US, "still not Ready");
+    }
+}
+
 /* An afterUpdate hook that waits for a bad release to catch up neither fails nor succeeds. */
 static int find_abandoned_hooks(const struct audit *audit, struct model_operation *operation,
                                 struct error **err)
@@ -214,6 +225,8 @@ static int find_unfinished(const struct audit *audit, struct model_operation *op
     int r = 0;
     if (str_equal(operation->record.kind, "scale"))
         r = journal_read_waits(last->journal->reader, &waits, take_unstarted_replica, operation, err);
+    if (!outcome && operation->observed.is_set)
+        find_stuck_pods(operation);
     if (r < 0 || operation->reason || !(str_equal(outcome, "superseded") || str_equal(outcome, "cancelled")))
         return r;
     if (!operation->is_recorded)

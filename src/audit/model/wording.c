@@ -385,9 +385,10 @@ char *phrase_deed(const struct model_operation *operation)
     const char *kind = phrase_kind(operation);
     for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
         if (str_equal(kind, verbs[i][0]))
-            return xasprintf("%s %s %s%s", verbs[i][1], record->object, record->name,
+            return xasprintf("%s %s %s%s%s", verbs[i][1], record->object, record->name,
                              json_bool_or(operation->detail, HISTORY_ORPHANS, false) ? " and kept its pods"
-                                                                                     : "");
+                                                                                     : "",
+                             operation->observed.lacks_start ? " (not observed, and possibly later)" : "");
     bool is_undo = operation->is_undo || str_equal(kind, HISTORY_KIND_UNDO);
     if (is_undo || str_equal(kind, "rollout") || (operation->is_edit && find_image_change(operation)))
         return release_deed(operation, is_undo);

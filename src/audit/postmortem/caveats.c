@@ -105,8 +105,9 @@ static void say_operations(struct review *review)
                            !has_members(review, operation->record.namespace, operation->owner);
         handed_over += str_equal(operation->record.outcome, MODEL_HANDED_OVER);
     }
-    review->lacks_outages = !is_watched || old + handed_over + review->gap_count > 0 ||
-                            (review->focus && review->focus->observed.is_found);
+    review->lacks_outages =
+        !is_watched || old + handed_over + review->gap_count > 0 ||
+        (review->focus && (review->focus->observed.is_found || review->focus->observed.lacks_start));
     if (old > 0)
         say(review,
             "An older version wrote %s. It recorded no actors, changed fields, pod trouble or outages",
@@ -115,8 +116,10 @@ static void say_operations(struct review *review)
         say(review, "Only a ControllerRevision shows each rollout that is marked as found. Its duration, "
                     "outcome and outages are not known");
     if (!is_watched || has_other_kinds)
-        say(review, "Pod outages, Ready replicas and waits are recorded only for NeoSets, and with "
-                    "--record-statefulsets for StatefulSets");
+        say(review,
+            "Pod outages, Ready replicas and waits are recorded only for NeoSets, and with "
+            "--record-statefulsets for StatefulSets%s",
+            audit_records_statefulsets(review->audit) ? ". To see those of one, use --for sts/NAME" : "");
     if (handed_over > 0)
         say(review, "Another controller took over %s. Add its journal with --journal to see the outcome",
             phrase_count(handed_over, "operation").text);

@@ -102,7 +102,8 @@ static void add_harms(struct document *document, const struct review *review, co
         document_text(document, " · %d of %d pods Ready at worst", impact->fewest_ready, impact->replicas);
     bool is_watched =
         incident->workload || (!review->lacks_outages && str_starts_with(incident->time.owner, "NeoSet/"));
-    if (incident->impact.below_desired_us == 0)
+    /* A lost volume can be noticed just after its pod was down. */
+    if (incident->impact.below_desired_us == 0 && incident->lost_volumes == 0)
         document_text(document, " · %s", is_watched ? "no pod outage recorded" : "pod outages unknown");
 }
 

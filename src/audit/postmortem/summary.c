@@ -496,7 +496,9 @@ static void answer_how_long(struct answer *answer, const struct review *review)
     if (focus && focus->is_unplanned)
         say_start(answer, review);
     else if (focus && focus->is_edit)
-        answer_say(answer, "Recorded at %s", phrase_time(review, focus->record.begun_us).text);
+        answer_say(answer, "%s %s",
+                   focus->observed.lacks_start ? "Not observed. It happened after" : "Recorded at",
+                   phrase_time(review, focus->record.begun_us).text);
     else if (focus)
         answer_say(answer, "The %s took %s", phrase_kind(focus), phrase_took(review, focus).text);
     bool is_harmless = !has_outages && !overlap && !(focus && model_failover_of(focus));

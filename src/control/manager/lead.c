@@ -291,3 +291,10 @@ int64_t manager_last_leader_us(const struct manager *manager)
 {
     return manager->lease ? lease_last_renewal_us(manager->lease) : 0;
 }
+
+char *manager_lease_text(const struct manager *manager)
+{
+    const struct manager_options *options = &manager->options;
+    return options->lease_namespace ? xasprintf("%s/%s", options->lease_namespace, options->lease_name)
+                                    : NULL;
+}

@@ -107,6 +107,8 @@ bool manager_may_reconcile(const struct manager *manager);
 int64_t manager_leaderless_us(const struct manager *manager);
 /* The wall time at which the leader before it last renewed the Lease, or 0. */
 int64_t manager_last_leader_us(const struct manager *manager);
+/* "<namespace>/<name>", or NULL without a Lease. The caller frees it. */
+char *manager_lease_text(const struct manager *manager);
 /* The Lease showed that this journal is an older or forked copy. */
 bool manager_journal_went_back(const struct manager *manager);
 /* Call when the result of `is_quiet` or `trouble` may have changed. */

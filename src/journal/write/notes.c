@@ -60,6 +60,21 @@ void journal_recent_notes_each(struct journal *journal,
                  JOURNAL_RECENT_ENTRIES, each, context);
 }
 
+static void take_detail(void *context, const struct journal_entry *note)
+{
+    (void)json_parse(note->detail, strlen(note->detail), context, NULL);
+}
+
+cJSON *journal_last_recording(struct journal *journal)
+{
+    cJSON *detail = NULL;
+    each_earlier(journal,
+                 EARLIER_ENTRIES " AND action = '" HISTORY_NOTE_RECORDING
+                                 "' AND detail NOTNULL ORDER BY seq DESC LIMIT 1",
+                 journal->run, take_detail, (void *)&detail);
+    return detail;
+}
+
 static void take_time(void *context, const struct journal_entry *entry)
 {
     *(int64_t *)context = entry->at_us;

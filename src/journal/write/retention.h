@@ -15,7 +15,7 @@ struct store;
 /* The note that retention writes before it drops bodies: detail {"through":SEQ}. */
 #define JOURNAL_NOTE_BODIES "bodies-dropped"
 
-enum { RETENTION_SLICE_ROWS = 1000, PRUNING_LISTENERS_MAX = 4 };
+enum { RETENTION_SLICE_ROWS = 1000, PRUNING_LISTENERS_MAX = 5 };
 
 enum retention_phase {
     RETENTION_RESTS,     /* until the next look */

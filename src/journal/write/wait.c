@@ -120,6 +120,13 @@ void journal_wait_end(struct journal *journal, int64_t seq, const char *outcome)
     journal_append_checkpoint(journal);
 }
 
+void journal_waits_end(struct journal *journal, int64_t operation, const char *action, const char *outcome)
+{
+    for (const struct open_wait *wait;
+         operation && (wait = open_set_wait_of(journal->open, action, operation));)
+        journal_wait_end(journal, wait->seq, outcome);
+}
+
 void wait_carry(struct journal *journal, int64_t seq, int64_t operation)
 {
     const struct open_wait *wait = must_find(journal, seq);

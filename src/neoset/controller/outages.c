@@ -10,6 +10,7 @@
 #include "journal/write/notes.h"
 #include "kube/kubelet_reason.h"
 #include "kube/object.h"
+#include "kube/pod.h"
 #include "neoset/controller/history.h"
 
 #include <utlist.h>
@@ -29,7 +30,7 @@ struct tracked_set *tracking_find(const struct controller *controller, const cha
     return tracked;
 }
 
-static struct tracked_set *find_or_add(struct controller *controller, const char *key)
+struct tracked_set *tracking_need(struct controller *controller, const char *key)
 {
     struct tracked_set *tracked = tracking_find(controller, key);
     if (tracked)
@@ -63,7 +64,8 @@ static bool predates_rollout(const struct controller *controller, const struct s
                              const struct outage *outage)
 {
     if (controller->kind == KUBE_STATEFULSET)
-        return outage->has_ended && outage->up_us < tracking_find(controller, group->key)->rollout_us;
+        return MIN(outage->has_ended ? outage->up_us : INT64_MAX, outage->down_us + KUBE_TIME_TOLERANCE_US) <
+               tracking_find(controller, group->key)->rollout_us;
     const struct set_state *state = group->state;
     return outage->has_ended && (!state || outage->up_us < history_rollout_changed_us(state->history));
 }
@@ -76,7 +78,7 @@ static int64_t operation_of_outage(const struct controller *controller, const st
     /* A rollout that selects a pod which is down already has not caused that. */
     if (outage->down_recorded)
         return is_rollout && !outage->has_operation ? 0 : operation;
-    return !outage->has_ended || (is_rollout && !predates_rollout(controller, group, outage)) ? operation : 0;
+    return (is_rollout ? predates_rollout(controller, group, outage) : outage->has_ended) ? 0 : operation;
 }
 
 static cJSON *describe(const struct controller *controller, const struct set_group *group,
@@ -118,7 +120,9 @@ static void write_note(struct controller *controller, const struct set_group *gr
         json_add_bool(detail, HISTORY_TRACKS_PRIMARY, true);
     int64_t operation = operation_of_outage(controller, group, outage);
     /* A crash loop stays with the operation in which it began, so an undo is not blamed for it. */
-    int64_t first = operation && outage->has_exit_code
+    bool awaits_undo =
+        controller->kind == KUBE_STATEFULSET && tracking_open_operation(controller, group, "rollout");
+    int64_t first = (operation || awaits_undo) && outage->has_exit_code
                         ? trouble_operation(manager_services(controller->manager)->troubles, "Pod",
                                             group->namespace, name)
                         : 0;
@@ -305,6 +309,8 @@ static void record_deletion(const struct controller *controller, const struct se
     json_add_str(detail, HISTORY_TO, "deleted");
     json_add_str(detail, HISTORY_IDENTITY, tracked->uid);
     json_add_int64(detail, HISTORY_REPLICAS, tracked->replicas);
+    if (tracked->unseen_us)
+        json_add_int64(detail, HISTORY_AFTER_US, tracked->unseen_us);
     if (tracked->is_orphaning)
         json_add_bool(detail, HISTORY_ORPHANS, true);
     else if (!tracked->deletes_claims) /* the cache does not know which PVCs a StatefulSet owns */
@@ -340,7 +346,7 @@ void controller_track_outages(struct controller *controller, const struct set_gr
         controller_untrack(controller, group);
     if (!group->set || (group->set->problem && controller->kind == KUBE_NEOSET))
         return;
-    tracked = find_or_add(controller, group->key);
+    tracked = tracking_need(controller, group->key);
     tracked->replicas = group->set->spec.replicas;
     tracked->is_deleting = group->set->deleting;
     int64_t now_us = env_wall_us(controller->env);
@@ -449,7 +455,7 @@ static void restore_failover(struct controller *controller, const struct journal
     CLEANUP_JSON cJSON *detail = NULL;
     (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);
     CLEANUP_FREE char *key = xasprintf("%s/%s", note->namespace, note->name);
-    struct tracked_set *tracked = find_or_add(controller, key);
+    struct tracked_set *tracked = tracking_need(controller, key);
     const char *from = json_str(detail, HISTORY_FROM);
     size_t length = 0;
     int ordinal = FAILOVER_NO_POD;
@@ -475,7 +481,7 @@ static void forget_exact_ends(const struct controller *controller)
     }
 }
 
-static bool is_of_kind(const struct controller *controller, const struct journal_entry *note)
+bool tracking_is_own_note(const struct controller *controller, const struct journal_entry *note)
 {
     bool is_of_statefulset = strstr(note->detail, "\"" HISTORY_OWNER "\":\"StatefulSet/") != NULL;
     return is_of_statefulset == (controller->kind == KUBE_STATEFULSET);
@@ -485,7 +491,7 @@ static void restore(void *context, const struct journal_entry *note)
 {
     if (str_equal(note->action, HISTORY_NOTE_STANDBY))
         forget_exact_ends(context);
-    if (!note->namespace || !is_of_kind(context, note))
+    if (!note->namespace || !tracking_is_own_note(context, note))
         return;
     if (str_equal(note->action, HISTORY_NOTE_PRIMARY_DOWN) ||
         str_equal(note->action, HISTORY_NOTE_PRIMARY_UP))
@@ -499,7 +505,7 @@ static void restore(void *context, const struct journal_entry *note)
         !neoset_split_pod_name(note->name, &length, &ordinal))
         return;
     CLEANUP_FREE char *key = xasprintf("%s/%.*s", note->namespace, (int)length, note->name);
-    struct tracked_set *tracked = find_or_add(context, key);
+    struct tracked_set *tracked = tracking_need(context, key);
     CLEANUP_JSON cJSON *detail = NULL;
     if (is_down)
         (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);

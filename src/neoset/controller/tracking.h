@@ -29,10 +29,14 @@ struct tracked_set {
     /* Of a StatefulSet. */
     bool deletes_claims; /* whenDeleted is Delete */
     int64_t rollout_us;  /* when its last rollout began */
+    int64_t unseen_us;   /* the start of a gap after which it was not reconciled yet, or 0 */
 };
 
+/* Whether the owner in the note's detail is of this controller's kind. */
+bool tracking_is_own_note(const struct controller *controller, const struct journal_entry *note);
 /* NULL before the first reconcile of this key. */
 struct tracked_set *tracking_find(const struct controller *controller, const char *key);
+struct tracked_set *tracking_need(struct controller *controller, const char *key);
 /* For each NeoSet from the watch. It can be gone before a reconcile sees how it was deleted. */
 void tracking_observe_deletion(const struct controller *controller, const cJSON *set);
 bool tracking_may_record(const struct controller *controller);

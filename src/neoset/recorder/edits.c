@@ -159,6 +159,7 @@ void edits_observe(struct controller *controller, const cJSON *object, bool is_n
     str_replace(&set->update_revision, json_str(status, "updateRevision"));
     set->shows_rollout = !str_equal(set->update_revision, json_str(status, "currentRevision"));
     set->gone_boot_us = 0;
+    set->is_gone = false;
     const struct change_observer before = set->observer;
     struct change *change = change_observe(&set->observer, object, is_next, env_wall_us(controller->env));
     if (change)

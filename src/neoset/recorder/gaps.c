@@ -46,6 +46,8 @@ void gaps_check(struct recorder *recorder)
         recorder->gap_reason = recorder->gap_reason
                                    ?: was_suspended ? HISTORY_REASON_SUSPENDED
                                                     : HISTORY_REASON_DISCONNECTED;
+        for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next)
+            tracked->unseen_us = tracked->unseen_us ?: recorder->watched_us;
         if (was_suspended || controller_has_listed(controller))
             controller_relist(controller);
     }

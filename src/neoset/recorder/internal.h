@@ -37,6 +37,7 @@ struct recorded_set {
     char *revisions;      /* their numbers by uid at that time, as text */
     int64_t noted_number; /* this journal has the releases up to this revision number */
     int served;           /* so many of the desired pods have been Ready */
+    bool is_gone;         /* the journal has its deletion, or its namespace is not watched */
     int64_t baseline_seq; /* of its note; 0: it has changed since */
 
     struct change_observer observer;
@@ -69,6 +70,7 @@ struct recorder {
     const char *gap_reason; /* NULL outside a gap */
     int64_t gap_since_us;   /* as noted; 0: the journal does not have this gap */
     int64_t noted_epoch;
+    int64_t pruned_seq;        /* retention has removed the entries up to this one in this run */
     struct kube_call *listing; /* of Events */
     char *listing_key;
     int64_t next_list_boot_us;
@@ -80,7 +82,7 @@ struct recorded_set *recorded_need(struct recorder *recorder, const char *namesp
 void recorded_free(struct recorder *recorder, struct recorded_set *set);
 /* NULL for NULL or invalid JSON. The caller frees it. */
 cJSON *recorded_parse(const char *text);
-/* A start reads only the recent notes, so an old one is repeated. */
+/* A start reads only the recent notes, so an old or pruned one is repeated. */
 bool baseline_is_due(const struct recorder *recorder, const struct recorded_set *set);
 void baseline_note(struct recorder *recorder, struct recorded_set *set);
 void baselines_restore(struct recorder *recorder);
@@ -99,6 +101,9 @@ void records_trim(struct recorder *recorder, struct recorded_set *set, int64_t b
 void records_write(struct recorder *recorder, struct recorded_set *set, const struct set_group *group);
 /* Makes this the wait of the set's rollout. NULL: none. */
 void records_set_wait(struct journal *journal, const struct kube_ref *set, const char *action);
+/* A new replica has no outage, so a wait of the scale shows how long it is not Ready. */
+void records_await_replicas(struct recorder *recorder, const struct recorded_set *set,
+                            const struct set_group *group);
 void records_restore(struct recorder *recorder);
 
 /* edits.c */

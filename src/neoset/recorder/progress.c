@@ -109,7 +109,8 @@ void progress_explain_outages(struct recorder *recorder, const struct recorded_s
     struct tracked_set *tracked = tracking_find(&recorder->controller, group->key);
     const struct record *rollout = record_running(set, "rollout");
     if (rollout)
-        tracked->rollout_us = json_int64_or(rollout->detail, HISTORY_CHANGED_US, 0);
+        tracked->rollout_us = MIN(json_int64_or(rollout->detail, HISTORY_CHANGED_US, 0),
+                                  json_int64_or(rollout->detail, HISTORY_SEEN_US, INT64_MAX));
     struct outage *outage = NULL, *next = NULL;
     DL_FOREACH_SAFE (tracked->outages.unrecorded, outage, next) {
         if (outage->down_recorded || !outage->revision_hash)

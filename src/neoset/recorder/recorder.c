@@ -2,6 +2,7 @@
 #include "neoset/recorder/internal.h"
 
 #include "control/manager/metrics.h"
+#include "journal/write/carry.h"
 #include "journal/write/notes.h"
 #include "neoset/controller/skipped.h"
 #include "neoset/model/rules/lost_node.h"
@@ -46,6 +47,10 @@ static void follow_deleted(struct recorder *recorder, struct recorded_set *set, 
         record_end(record_running(set, "scale"), outcome, "the StatefulSet was deleted", ended_us);
     }
     write_records(recorder, set, NULL);
+    if (set->uid && !set->is_gone && tracking_may_record(controller)) {
+        set->is_gone = true;
+        baseline_note(recorder, set);
+    }
     if (may_return || set->records)
         loop_wake_at(controller->loop, set->key,
                      now_us + (may_return ? RECREATION_US - age_us : STANDBY_KEEPS_US));
@@ -87,6 +92,7 @@ static void follow_set(struct recorder *recorder, struct recorded_set *set, cons
 {
     struct controller *controller = &recorder->controller;
     struct tracked_set *tracked = tracking_find(controller, group->key);
+    tracked->unseen_us = 0;
     tracked->deletes_claims = group->set->spec.delete_claims_with_set;
     const struct cached_revision *update = revisions_update(recorder, set, group);
     if (update)
@@ -106,6 +112,7 @@ static void follow_set(struct recorder *recorder, struct recorded_set *set, cons
         return;
     controller_record_outages(controller, group);
     tracking_record_pod_troubles(controller, group, tracked);
+    records_await_replicas(recorder, set, group);
     wake_for_silent_nodes(controller, group);
     if (update)
         records_set_wait(controller->journal, &(struct kube_ref){KUBE_STATEFULSET, set->namespace, set->name},
@@ -163,9 +170,12 @@ static void group_changed(void *context, struct set_group *group)
         loop_wake(recorder->controller.loop, group->key);
 }
 
+/* A list can drop a group before the other lists have ended, so the reconcile records the deletion. */
 static void group_dropped(void *context, struct set_group *group)
 {
-    controller_untrack(context, group);
+    const struct controller *controller = context;
+    if (tracking_find(controller, group->key))
+        loop_wake(controller->loop, group->key);
 }
 
 static void tick(void *context)
@@ -174,8 +184,25 @@ static void tick(void *context)
     recorder->tick = env_timer_start(recorder->controller.env, US_PER_S, tick, recorder);
     gaps_check(recorder);
     for (const struct recorded_set *set = recorder->sets; set; set = set->hh.next)
-        if (set->baseline_seq && baseline_is_due(recorder, set))
+        if (set->baseline_seq && baseline_is_due(recorder, set) && tracking_may_record(&recorder->controller))
             loop_wake(recorder->controller.loop, set->key);
+}
+
+/* A URL can hold a password. */
+static int64_t server_hash(const struct kube_config *config)
+{
+    return (uint32_t)text_hash64(config->server.base_url);
+}
+
+int recorder_check_cluster(struct journal *journal, const struct kube_config *config, struct error **err)
+{
+    CLEANUP_JSON cJSON *last = config->context_name ? journal_last_recording(journal) : NULL;
+    if (!json_str(last, "context") || json_int64_or(last, "server_hash", 0) == server_hash(config))
+        return 0;
+    return error_set(err, ERROR_INVALID,
+                     "this journal was recorded from another API server, in context %s: use another "
+                     "--journal, or name the recorded cluster with --context",
+                     json_str(last, "context"));
 }
 
 /* --- the manager's callbacks ---------------------------------------------------------------------------- */
@@ -190,8 +217,15 @@ static void resume(void *context)
         return;
     recorder->noted_epoch = journal_epoch(controller->journal);
     const struct manager_services *services = manager_services(controller->manager);
+    CLEANUP_FREE char *lease = manager_lease_text(controller->manager);
     CLEANUP_JSON cJSON *detail =
-        json_make("{%s: %p}", HISTORY_NAMESPACE, json_optional_str(services->namespace));
+        json_make("{%s: %p, %s: %p}", HISTORY_NAMESPACE, json_optional_str(services->namespace),
+                  HISTORY_LEASE, json_optional_str(lease));
+    const struct kube_config *config = kube_client_config(controller->client);
+    if (config->context_name) {
+        json_add_str(detail, "context", config->context_name);
+        json_add_int64(detail, "server_hash", server_hash(config));
+    }
     if (services->is_history_only)
         json_add_bool(detail, HISTORY_ONLY, true);
     journal_note(controller->journal, (struct journal_entry){.action = HISTORY_NOTE_RECORDING}, detail);
@@ -246,6 +280,7 @@ static void recorder_free(void *context)
     struct controller *controller = &recorder->controller;
     env_timer_cancel(controller->env, &recorder->tick);
     kube_call_cancel(controller->client, &recorder->listing);
+    journal_on_pruning(controller->journal, NULL, &recorder->pruned_seq);
     controller_stop_watches(controller);
     controller_stop_tracking(controller);
     cache_free(controller->store);
@@ -284,9 +319,9 @@ void recorder_add(struct manager *manager)
                             .store = cache_make(group_changed, group_dropped, recorder)};
     controller->store->kind = KUBE_STATEFULSET;
     observer_follow(controller->observer, KUBE_STATEFULSET, NULL, NULL);
+    controller_start_tracking(controller);
     baselines_restore(recorder);
     records_restore(recorder);
-    controller_start_tracking(controller);
     controller_start_watches(controller);
     recorder->tick_boot_us = env_boot_us(controller->env);
     recorder->tick_us = recorder->watched_us = env_wall_us(controller->env);

@@ -4,6 +4,8 @@
  */
 #include "neoset/recorder/internal.h"
 
+#include "neoset/model/observed/waits.h"
+
 #include <utlist.h>
 
 /* On a full disk, a StatefulSet keeps this many. */
@@ -114,6 +116,26 @@ void records_set_wait(struct journal *journal, const struct kube_ref *set, const
                                                       : "OnDelete updates a pod only when it is deleted");
 }
 
+void records_await_replicas(struct recorder *recorder, const struct recorded_set *set,
+                            const struct set_group *group)
+{
+    struct journal *journal = recorder->controller.journal;
+    const struct neoset_spec *spec = &group->set->spec;
+    const struct outages *outages = &tracking_find(&recorder->controller, group->key)->outages;
+    int64_t scale = tracking_open_operation(&recorder->controller, group, "scale");
+    for (size_t i = 0; scale && i < group->pod_count; i++) {
+        const struct cached_pod *pod = group->pods[i].cached;
+        int64_t wait = journal_wait_find(journal, WAIT_READY, "Pod", set->namespace, pod->name);
+        if (!spec_has_ordinal(spec, pod->ordinal) || !str_equal(pod->owner_uid, set->uid))
+            continue;
+        if (outage_pod_is_up(pod) && wait)
+            journal_wait_end(journal, wait, "done");
+        else if (!outage_pod_is_up(pod) && !pod->deleting && !outages_find(outages, pod->ordinal))
+            journal_wait_begin(journal, scale, WAIT_READY, "Pod", set->namespace, pod->name, 0,
+                               "the new replica is not Ready");
+    }
+}
+
 static int64_t append_begin(struct journal *journal, struct recorded_set *set, const char *kind,
                             const cJSON *detail)
 {
@@ -159,6 +181,8 @@ static void write_end(struct recorder *recorder, const struct kube_ref *set, con
     struct controller *controller = &recorder->controller;
     if (str_equal(record->kind, "rollout"))
         records_set_wait(controller->journal, set, NULL);
+    journal_waits_end(controller->journal, open_operation(controller->journal, set, record->kind), WAIT_READY,
+                      str_equal(record->outcome, "completed") ? "done" : "dropped");
     if (env_wall_us(controller->env) - record->ended_us < US_PER_S)
         gateway_end_operation(controller->gateway, record->kind, set->resource, set->namespace, set->name,
                               record->outcome, record->reason);
@@ -209,6 +233,7 @@ static void end_unfollowed(void *context, const struct journal_open_operation *o
         return;
     records_set_wait(context, &(struct kube_ref){KUBE_STATEFULSET, operation->namespace, operation->name},
                      NULL);
+    journal_waits_end(context, operation->seq, WAIT_READY, "dropped");
     append_late_end(
         context, operation->seq,
         &(struct record){.outcome = HISTORY_FOUND, .reason = "the StatefulSet is no longer recorded"});

@@ -3,6 +3,7 @@
  * The table of StatefulSets. Nothing can be stored on them, so their baselines are notes in the journal. */
 #include "neoset/recorder/internal.h"
 
+#include "journal/write/carry.h"
 #include "journal/write/notes.h"
 
 struct recorded_set *recorded_find(const struct recorder *recorder, const char *key)
@@ -49,7 +50,8 @@ bool baseline_is_due(const struct recorder *recorder, const struct recorded_set 
 {
     /* Repetitions alone must never make a note old. */
     int64_t age_max = MAX(JOURNAL_RECENT_ENTRIES * 3 / 4, 2 * (int64_t)HASH_COUNT(recorder->sets));
-    return !set->baseline_seq || journal_next_seq(recorder->controller.journal) - set->baseline_seq > age_max;
+    return set->baseline_seq <= recorder->pruned_seq ||
+           journal_next_seq(recorder->controller.journal) - set->baseline_seq > age_max;
 }
 
 void baseline_note(struct recorder *recorder, struct recorded_set *set)
@@ -60,6 +62,8 @@ void baseline_note(struct recorder *recorder, struct recorded_set *set)
                   set->uid, recorded_parse(set->settings), json_optional_str(set->release),
                   json_optional_str(set->chart), recorded_parse(set->revisions), set->noted_number,
                   set->served, (int64_t)set->observer.redacted_hash);
+    if (set->is_gone)
+        json_add_bool(detail, "gone", true);
     set->baseline_seq = journal_note(recorder->controller.journal,
                                      (struct journal_entry){.action = HISTORY_NOTE_BASELINE,
                                                             .object = kube_resource_id(KUBE_STATEFULSET),
@@ -74,12 +78,21 @@ static void restore_tree(char **text, const cJSON *tree)
     str_replace(text, printed);
 }
 
+struct restoring {
+    struct recorder *recorder;
+    int64_t watched_us; /* the last note about any StatefulSet */
+};
+
 static void restore(void *context, const struct journal_entry *note)
 {
+    struct restoring *restoring = context;
+    if (str_equal(note->action, HISTORY_NOTE_BASELINE) ||
+        (note->detail && tracking_is_own_note(&restoring->recorder->controller, note)))
+        restoring->watched_us = note->at_us;
     if (!str_equal(note->action, HISTORY_NOTE_BASELINE) || !note->namespace)
         return;
     CLEANUP_JSON cJSON *detail = recorded_parse(note->detail);
-    struct recorded_set *set = recorded_need(context, note->namespace, note->name);
+    struct recorded_set *set = recorded_need(restoring->recorder, note->namespace, note->name);
     str_replace(&set->uid, json_str(detail, "uid"));
     str_replace(&set->release, json_str(detail, "identity"));
     str_replace(&set->chart, json_str(detail, "chart"));
@@ -88,10 +101,38 @@ static void restore(void *context, const struct journal_entry *note)
     set->noted_number = json_int64_or(detail, "noted", 0);
     set->served = (int)json_int64_or(detail, "served", 0);
     set->observer.redacted_hash = (uint32_t)json_int64_or(detail, "cause_hash", 0);
+    set->is_gone = json_bool_or(detail, "gone", false);
     set->baseline_seq = note->seq;
+}
+
+/* If the first list lacks this StatefulSet, its deletion is recorded. */
+static void expect(struct controller *controller, const struct recorded_set *set, int64_t watched_us)
+{
+    CLEANUP_JSON cJSON *settings = recorded_parse(set->settings);
+    struct tracked_set *tracked = tracking_need(controller, set->key);
+    str_replace(&tracked->uid, set->uid);
+    tracked->generation = 1;
+    tracked->replicas = (int)json_int64_or(settings, "replicas", 1);
+    tracked->deletes_claims = str_equal(
+        json_path_str(settings, "persistentVolumeClaimRetentionPolicy", "whenDeleted", NULL), "Delete");
+    tracked->unseen_us = watched_us;
+}
+
+static void take_pruning(void *pruned_seq, int64_t through_seq)
+{
+    *(int64_t *)pruned_seq = through_seq;
 }
 
 void baselines_restore(struct recorder *recorder)
 {
-    journal_recent_notes_each(recorder->controller.journal, restore, recorder);
+    struct controller *controller = &recorder->controller;
+    const char *scope = manager_services(controller->manager)->namespace;
+    struct restoring restoring = {.recorder = recorder};
+    journal_recent_notes_each(controller->journal, restore, &restoring);
+    for (struct recorded_set *set = recorder->sets; set; set = set->hh.next) {
+        set->is_gone |= !set->uid || (scope && !str_equal(scope, set->namespace));
+        if (!set->is_gone)
+            expect(controller, set, restoring.watched_us);
+    }
+    journal_on_pruning(controller->journal, take_pruning, &recorder->pruned_seq);
 }

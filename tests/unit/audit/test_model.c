@@ -863,11 +863,16 @@ static void one_status_write_records_each_postponement(void **state)
 
 /* --- StatefulSets ----------------------------------------------------------------------------------- */
 
-static void record_statefulsets(int who)
+static void record_with_lease(int who, const char *lease_json)
 {
     world.kind = "StatefulSet";
-    append(who, (struct journal_entry){
-                    .kind = JOURNAL_NOTE, .action = "recording", .detail = "{\"history_only\":true}"});
+    CLEANUP_FREE char *detail = xasprintf("{\"history_only\":true,\"lease\":%s}", lease_json);
+    append(who, (struct journal_entry){.kind = JOURNAL_NOTE, .action = "recording", .detail = detail});
+}
+
+static void record_statefulsets(int who)
+{
+    record_with_lease(who, "\"db/recorder\"");
 }
 
 static int64_t observe_rollout(int who, int revision, const char *time_key, int second, const char *more)
@@ -997,6 +1002,46 @@ static void recorders_that_become_controllers_leave_no_gap(void **state)
     EXPECT(audit_export_events, "event", "leader-changed;leader-changed;");
 }
 
+static void unrelated_recorders_do_not_take_over_from_each_other(void **state)
+{
+    (void)state;
+    record_with_lease(A, "null");
+    at(10);
+    world.epoch = 0;
+    lead(B);
+    record_with_lease(B, "null");
+    at(30);
+    lead(A);
+    record_with_lease(A, "null");
+    read_journals("AB");
+    EXPECT(audit_export_events, "event duration_s", "leader-changed 30;");
+}
+
+static void a_rollout_whose_pod_stays_unready_is_troubled(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    down(A, observe_rollout(A, 2, "seen_us", 0, ""), 0, ",\"reason\":\"Updating\"");
+    world.filter.is_troubled = true;
+    read_journals("A");
+    audit->now_us = time_us(60);
+    EXPECT(audit_list, "to", "");
+    audit->now_us = time_us(900);
+    EXPECT(audit_list, "to outcome", "db:2 open;");
+}
+
+static void an_unobserved_deletion_precedes_the_next_release(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    at(100);
+    CLEANUP_FREE char *detail = xasprintf("{\"identity\":\"u\",\"after_us\":%lld}", time_us(10));
+    end(A, begin(A, "delete", detail), "completed");
+    find_rollout(A, 1, "changed_us", 50);
+    read_journals("A");
+    EXPECT(audit_list, "kind ended", "rollout -;delete -;");
+}
+
 static void two_change_causes_of_one_generation_are_two_edits(void **state)
 {
     (void)state;
@@ -1074,6 +1119,10 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_suspended_recorder_leaves_one_gap, setup, teardown),
         cmocka_unit_test_setup_teardown(recorders_that_become_controllers_leave_no_gap, setup, teardown),
+        cmocka_unit_test_setup_teardown(unrelated_recorders_do_not_take_over_from_each_other, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_rollout_whose_pod_stays_unready_is_troubled, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unobserved_deletion_precedes_the_next_release, setup, teardown),
         cmocka_unit_test_setup_teardown(two_change_causes_of_one_generation_are_two_edits, setup, teardown),
         cmocka_unit_test_setup_teardown(an_operators_rollout_is_the_subject_and_its_wait_ends_with_it, setup,
                                         teardown),

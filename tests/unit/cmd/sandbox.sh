@@ -39,13 +39,20 @@ refuses 1 'same command to neoset-audit' bash -c 'ln -s "$0" "$NEOSET_SANDBOX/bi
 refuses 1 'already running' neoset-sandbox --start
 refuses 1 'not running' neoset-sandbox --kill --kill
 
-sandbox --history-only >"$scratch/history" <<'END'
+sandbox --history-only --dir "$scratch/recorded" >"$scratch/history" <<'END'
 echo '{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {serviceName: db, selector: {matchLabels: {app: db}},
     template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: "db:1"}]}}}}' | sed '1i ---' | neosetctl apply -f - >&2
 is_recorded() { neoset-audit list --for sts/db --kind scale -o jsonl | grep completed; }
 eventually is_recorded
 END
 is "it records a StatefulSet" 1 "$(wc -l <"$scratch/history")"
+
+RECORDED=$scratch/recorded/journal.db sandbox >"$scratch/elsewhere" <<'END'
+record() { "${NEOSET_BUILD:-build/gcc}/neoset-controller" --history-only --once --journal "$RECORDED" "$@" 2>&1; }
+record | grep -o 'another API server'
+record --context "$(sed -n 's/^current-context: //p' "$KUBECONFIG")" | grep -o 'recorded the current state'
+END
+is "a recorder changes servers only with --context" 'another API server recorded the current state' "$(xargs <"$scratch/elsewhere")"
 
 sandbox --faults late=600s,verb=create,resource=pods,dry=0 >"$scratch/refusal" <<'END'
 neosetctl apply -f deploy/example.yaml >&2

@@ -155,6 +155,34 @@ SCENARIO(an_old_baseline_is_repeated)
     assert_int_equal(entries("action = 'baseline'"), before + 1);
 }
 
+SCENARIO(a_baseline_outlasts_retention)
+{
+    enum { HOUR_S = 3600 };
+    cluster.scene->retention_us = HOUR_S * US_PER_S;
+    record_new_set("");
+    /* Retention cuts at a checkpoint, which the first entry after a day brings. */
+    run_for(25 * HOUR_S);
+    delete_pod(0);
+    run_for(2 * HOUR_S);
+    assert_int_equal(entries("kind = 'begin'"), 0);
+    kill_recorder();
+    change("replicas: 2");
+    record();
+    assert_operations("scale 2 completed");
+}
+
+SCENARIO(a_scale_waits_for_each_new_replica)
+{
+    record();
+    create_statefulset("db:unready", "");
+    kill_recorder();
+    record();
+    change("replicas: 0");
+    deploy("db:1", 10);
+    change("replicas: 2");
+    assert_all("kind = 'wait_end' AND action = 'ready' AND operation", "outcome", "dropped done done");
+}
+
 SCENARIO(a_bad_release_keeps_its_failures_through_a_restart_and_an_undo)
 {
     record_new_set("");
@@ -196,7 +224,7 @@ SCENARIO(a_partition_holds_a_rollout_through_a_recreation)
     assert_operations(CREATED ", rollout db:2 completed, delete deleted completed, partition 0 completed");
     assert_all("action = 'delete'", "orphans", "1");
     assert_all(DOWNS " AND operation", "reason", "Updating Updating Updating");
-    assert_int_equal(entries("kind = 'wait_end'"), 1);
+    assert_int_equal(entries("kind = 'wait_end' AND action = 'partition'"), 1);
 }
 
 SCENARIO(on_delete_is_blamed_for_no_deletion)
@@ -249,8 +277,24 @@ SCENARIO(a_restart_ends_what_a_deleted_statefulset_left_open)
     delete_object(STS);
     run_for(120);
     record();
-    assert_operations(CREATED ", rollout db:crash found");
+    assert_operations(CREATED ", rollout db:crash found, delete deleted completed");
     assert_all("action = 'up'", "removed", "1");
+    kill_recorder();
+    record();
+    assert_int_equal(entries("action = 'delete' AND at_us - (detail ->> 'after_us') >= 120e6"), 1);
+}
+
+SCENARIO(a_deletion_during_a_sleep_is_not_dated_at_its_end)
+{
+    record_new_set("");
+    env_sim_freeze(cluster.scene->program.env, 600 * US_PER_S);
+    delete_object(STS);
+    run_for(700);
+    create_statefulset("db:2", "");
+    delete_object(STS);
+    run_for(10);
+    assert_all("action = 'delete'", "after_us",
+               TEXT("%s -", all_in(cluster.scene->files.path, "detail ->> 'until_us'", "since_us")));
 }
 
 SCENARIO(a_sleep_is_a_gap_and_does_not_lengthen_a_rollout)
@@ -319,6 +363,37 @@ SCENARIO(a_new_leader_writes_only_what_its_predecessor_missed)
         CREATED
         ", scale 2 completed, rollout db:2 completed, rollout db:crash superseded, rollout db:3 found");
     assert_int_equal(entries("detail ->> 'handed_over'"), 1);
+}
+
+SCENARIO(a_new_leader_blames_no_rollout_for_an_older_outage)
+{
+    cluster.scene->with_lease = true;
+    record();
+    struct program standby;
+    const char *other = TEXT("%s/standby.db", cluster.scene->files.folder);
+    start_recorder(&standby, other);
+    create_statefulset("db:1", "");
+    deploy("db:none", 60);
+    deploy("fix:none", 10);
+    delete_pod(2);
+    kill_recorder();
+    run_for(60);
+    kill_program(&standby);
+    assert_string_equal(all_in(other, DOWNS " AND operation ISNULL", "reason"), "ErrImagePull");
+}
+
+SCENARIO(a_crash_after_an_undo_stays_with_the_bad_release)
+{
+    record_new_set("");
+    deploy("db:crash", 15);
+    edit(STS, "{spec: {updateStrategy: {rollingUpdate: {partition: 3}}}}");
+    deploy("db:1", 1);
+    edit(PODS_PATH "/db-2/status", "{status: {conditions: [{type: Ready, status: 'True'}]}}");
+    run_for(120);
+    assert_true(
+        entries(DOWNS
+                " AND detail ->> 'exit_code' AND seq > (SELECT id FROM operation WHERE kind = 'undo')") > 0);
+    assert_int_equal(entries(DOWNS " AND operation ISNULL"), 0);
 }
 
 SCENARIO(a_controllers_lease_is_left_alone)
@@ -441,6 +516,10 @@ SCENARIO(random_changes_and_failovers_repeat_no_rollout_and_leave_none_open)
         kill_program(&recorders[i]);
         assert_null(strstr(operations_in(journals[i]), " open"));
         assert_string_equal(
+            journal_fixture_sql(journals[i],
+                                "SELECT sum(kind = 'wait_begin') - sum(kind = 'wait_end') FROM entry"),
+            "0");
+        assert_string_equal(
             journal_fixture_sql(
                 journals[i],
                 "SELECT count(*) - count(DISTINCT b.action || (b.detail ->> 'identity')) FROM entry b"
@@ -459,6 +538,8 @@ int main(void)
         TEST(a_rollout_has_its_changes_its_tool_and_its_outages),
         TEST(earlier_releases_are_found_once),
         TEST(an_old_baseline_is_repeated),
+        TEST(a_baseline_outlasts_retention),
+        TEST(a_scale_waits_for_each_new_replica),
         TEST(a_bad_release_keeps_its_failures_through_a_restart_and_an_undo),
         TEST(a_scale_down_is_no_outage),
         TEST(a_partition_holds_a_rollout_through_a_recreation),
@@ -468,8 +549,11 @@ int main(void)
         TEST(a_restart_ends_what_a_deleted_statefulset_left_open),
         TEST(a_sleep_is_a_gap_and_does_not_lengthen_a_rollout),
         TEST(a_recreation_during_a_sleep_deletes_no_pods),
+        TEST(a_deletion_during_a_sleep_is_not_dated_at_its_end),
         TEST(a_refused_credential_is_a_gap),
         TEST(a_new_leader_writes_only_what_its_predecessor_missed),
+        TEST(a_new_leader_blames_no_rollout_for_an_older_outage),
+        TEST(a_crash_after_an_undo_stays_with_the_bad_release),
         TEST(a_controllers_lease_is_left_alone),
         TEST(no_event_is_written),
         TEST(a_controller_records_both_kinds_until_that_is_turned_off),
