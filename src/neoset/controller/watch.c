@@ -164,13 +164,22 @@ static void watch_deleted(void *context, const cJSON *last_state)
         abandoned_gone(watched->controller->abandoned, last_state);
 }
 
+static const char *remedy(const struct watched *watched, const char *reason)
+{
+    if (!manager_services(watched->controller->manager)->is_history_only ||
+        !str_starts_with(reason, "no permission"))
+        return "";
+    return "; nothing is recorded: pass -n with a namespace in which you have the role view";
+}
+
 static void watch_state(void *context, enum kube_watch_state state, const char *reason)
 {
     struct watched *watched = context;
     bool was_fresh = watched->fresh;
     watched->fresh = state == KUBE_WATCH_FRESH;
     if (reason && !str_equal(watched->trouble, reason))
-        manager_report(watched->controller->manager, REPORT_WARNING, NULL, "%s", reason);
+        manager_report(watched->controller->manager, REPORT_WARNING, NULL, "%s%s", reason,
+                       remedy(watched, reason));
     if (watched->fresh && !reason && watched->trouble)
         manager_report(watched->controller->manager, REPORT_INFO, NULL, "watching %s again",
                        kube_resource_info(watched->resource)->plural);

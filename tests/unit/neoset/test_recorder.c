@@ -322,6 +322,13 @@ SCENARIO(a_recreation_during_a_sleep_deletes_no_pods)
     assert_all("action = 'delete'", "orphans", "1");
 }
 
+SCENARIO(a_missing_permission_has_its_remedy)
+{
+    fault(cluster.scene, "403,verb=watch,times=0;403,verb=list,times=0");
+    record();
+    assert_contains(cluster.scene->program.said, "pass -n");
+}
+
 SCENARIO(a_refused_credential_is_a_gap)
 {
     record_new_set("");
@@ -550,6 +557,7 @@ int main(void)
         TEST(a_sleep_is_a_gap_and_does_not_lengthen_a_rollout),
         TEST(a_recreation_during_a_sleep_deletes_no_pods),
         TEST(a_deletion_during_a_sleep_is_not_dated_at_its_end),
+        TEST(a_missing_permission_has_its_remedy),
         TEST(a_refused_credential_is_a_gap),
         TEST(a_new_leader_writes_only_what_its_predecessor_missed),
         TEST(a_new_leader_blames_no_rollout_for_an_older_outage),
