@@ -20,12 +20,17 @@ enum { STREAMS_MAX = 32 };
 /* CURLMOPT_QUICK_EXIT, which replaces CURLOPT_QUICK_EXIT from libcurl 8.20 on. The library that runs may be
  * newer than its headers were, and an older one refuses the option without harm. */
 enum { MULTI_OPTION_QUICK_EXIT = CURLOPTTYPE_LONG + 21 };
+/* Long enough that a large response causes few extra reads. */
+enum { SCHEDULED_READ_DELAY_US = 10000 };
 
 struct socket_poll {
     struct http_set *set;
     uv_poll_t poll;
     curl_socket_t fd;
     int events;
+    struct env_timer *read_timer;
+    struct socket_poll *prev;
+    struct socket_poll *next;
 };
 
 static void settle(struct http_set *set);
@@ -114,6 +119,22 @@ static void on_socket_event(uv_poll_t *poll, int status, int events)
     act(watched->set, watched->fd, flags);
 }
 
+static void on_read_timer(void *context)
+{
+    struct socket_poll *watched = context;
+    watched->read_timer = NULL;
+    BLAME_SCOPE(NULL);
+    act(watched->set, watched->fd, CURL_CSELECT_IN);
+}
+
+void http_set_schedule_read(struct http_set *set)
+{
+    struct env *env = &set->real->env;
+    for (struct socket_poll *watched = set->sockets; watched; watched = watched->next)
+        if (!watched->read_timer)
+            watched->read_timer = env_timer_start(env, SCHEDULED_READ_DELAY_US, on_read_timer, watched);
+}
+
 static void on_poll_closed(uv_handle_t *handle)
 {
     free(handle->data);
@@ -126,6 +147,8 @@ static int on_socket_change(CURL *easy, curl_socket_t fd, int what, void *contex
     struct socket_poll *watched = socket_context;
     if (what == CURL_POLL_REMOVE) {
         if (watched) {
+            DL_DELETE(set->sockets, watched);
+            env_timer_cancel(&set->real->env, &watched->read_timer);
             uv_poll_stop(&watched->poll); /* at once: libcurl is about to close the descriptor */
             uv_close((uv_handle_t *)&watched->poll, on_poll_closed);
             curl_multi_assign(set->multi, fd, NULL);
@@ -138,6 +161,7 @@ static int on_socket_change(CURL *easy, curl_socket_t fd, int what, void *contex
         watched->fd = fd;
         ENSURE(uv_poll_init_socket(&set->real->loop, &watched->poll, fd) == 0);
         watched->poll.data = watched;
+        DL_APPEND(set->sockets, watched);
         curl_multi_assign(set->multi, fd, watched);
     }
     watched->events = (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0);

@@ -31,6 +31,7 @@ struct http_set {
     bool busy;               /* libcurl or its results are being handled: additions and removals wait */
     bool retired;            /* takes no new requests; ends with its last one */
     bool used;               /* had a request: has connections that are not fresh */
+    struct socket_poll *sockets;
     struct env_http *running;
     long running_count;
     struct env_http
@@ -98,6 +99,8 @@ struct env_http {
     bool headers_done;
     bool streaming; /* body bytes go to on_data */
     size_t header_bytes;
+    curl_off_t received_bytes; /* headers and body, before decompression */
+    bool last_read_was_large;  /* it may have filled libcurl's receive buffer */
     struct buf answer;
     int64_t retry_after_us;
     int64_t clock_ahead_us;
@@ -129,6 +132,8 @@ void http_request_set_tls(struct env_http *http, const struct http_server *serve
 
 /* real_http.c: ends a request whose time is over. */
 void http_request_expire(struct env_http *http);
+/* Makes libcurl read each connection once more, soon, even if no more bytes arrive. */
+void http_set_schedule_read(struct http_set *set);
 
 /* real_http_error.c: the sentence and the code of a failure; the sentence is the caller's. */
 char *http_problem(const struct env_http *http, CURLcode code, enum error_code *ret_code);

@@ -6,6 +6,11 @@
 #include <stdio.h>
 #include <strings.h>
 
+/* If a response's last HTTP/2 frame overflows the receive buffer, libcurl 7.88 does not end the request until
+ * the server sends something else. Only a larger response can overflow this buffer, and only while other
+ * requests read that far ahead of it. The unused part takes no memory. */
+static const long get_buffer_bytes = 512L * 1024;
+
 static void touch(struct env_http *http)
 {
     http->last_byte_us = real_boot_us();
@@ -166,6 +171,28 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *context)
     return CURL_WRITEFUNC_ERROR;
 }
 
+/* When an HTTP/2 frame overflows a stream's receive buffer, libcurl 7.88 stops parsing the connection's
+ * input. It delivers the full buffer, then the overflow, and then waits for the socket, although it may
+ * already hold more frames of any stream. So both deliveries schedule a read. on_body() cannot detect them:
+ * it sees decompressed bytes. */
+static int on_progress(void *context, curl_off_t download_size, curl_off_t downloaded, curl_off_t upload_size,
+                       curl_off_t uploaded)
+{
+    (void)download_size;
+    (void)upload_size;
+    (void)uploaded;
+    struct env_http *http = context;
+    curl_off_t length = (curl_off_t)http->header_bytes + downloaded - http->received_bytes;
+    if (!http->uses_tls || length == 0)
+        return 0;
+    http->received_bytes += length;
+    bool is_large = length >= CURL_MAX_WRITE_SIZE / 2;
+    if (is_large || http->last_read_was_large)
+        http_set_schedule_read(http->set);
+    http->last_read_was_large = is_large;
+    return 0;
+}
+
 static void on_timer(void *context)
 {
     struct env_http *http = context;
@@ -240,6 +267,8 @@ static void set_method(struct env_http *http, const struct http_request *request
     /* The bound is on the unpacked bytes. A stream is never packed: its lines must come at once. */
     if (get && !http->callbacks.on_data)
         SET(CURLOPT_ACCEPT_ENCODING, "gzip");
+    if (get && request->pool == HTTP_POOL_REQUEST)
+        SET(CURLOPT_BUFFERSIZE, get_buffer_bytes);
 }
 
 /* --- the address ---------------------------------------------------------------------------------------- */
@@ -367,6 +396,9 @@ static void set_callbacks(struct env_http *http)
     SET(CURLOPT_HEADERDATA, http);
     SET(CURLOPT_WRITEFUNCTION, on_body);
     SET(CURLOPT_WRITEDATA, http);
+    SET(CURLOPT_XFERINFOFUNCTION, on_progress);
+    SET(CURLOPT_XFERINFODATA, http);
+    SET(CURLOPT_NOPROGRESS, 0L);
 }
 
 static void set_manners(struct env_http *http, const struct http_server *server)

@@ -288,6 +288,44 @@ static void streams_share_one_connection(void **state)
     assert_int_equal(hostile_connection_count(scene.server), 1);
 }
 
+/* The request that connects has timers, which would hide a missed read. */
+static void begin_connected(struct hostile_scene *scene, const struct hostile_h2 *h2, enum http_pool pool)
+{
+    begin_h2(scene, h2);
+    scene->get.pool = pool;
+    CLEANUP_HEARD struct heard first = heard_from(scene->env, &scene->get);
+    assert_int_equal(first.answer.status, 200);
+}
+
+static void a_list_whose_last_frame_crosses_16_kib_ends(void **state)
+{
+    (void)state;
+    struct hostile_h2 h2 = {.answer_first = SIZE_MAX, .last_frame_length = 1000};
+    CLEANUP_HOSTILE_SCENE struct hostile_scene scene;
+    begin_connected(&scene, &h2, HTTP_POOL_REQUEST);
+    for (int stream = 0; stream < 2; stream++) {
+        CLEANUP_HEARD struct heard heard;
+        heard_init(&heard, scene.env);
+        heard.stream = stream;
+        heard_ask(&heard, &scene.get);
+        assert_true(heard.answer.body_whole);
+    }
+}
+
+static void a_watch_that_overflows_the_receive_buffer_gets_its_last_event(void **state)
+{
+    (void)state;
+    struct hostile_h2 h2 = {.answer_first = SIZE_MAX, .last_frame_length = 2};
+    CLEANUP_HOSTILE_SCENE struct hostile_scene scene;
+    begin_connected(&scene, &h2, HTTP_POOL_WATCH);
+    CLEANUP_HEARD struct heard heard;
+    heard_init(&heard, scene.env);
+    heard.stream = true;
+    heard_ask(&heard, &scene.get);
+    assert_true(heard.streamed.length > 2);
+    assert_string_equal(buf_text(&heard.streamed) + heard.streamed.length - 2, "ok");
+}
+
 static void more_requests_than_a_connection_holds_all_finish(void **state)
 {
     (void)state;
@@ -434,6 +472,8 @@ int main(void)
         cmocka_unit_test(nobody_is_asked_for_a_pass_phrase),
         cmocka_unit_test(a_server_without_tls_is_named),
         cmocka_unit_test(streams_share_one_connection),
+        cmocka_unit_test(a_list_whose_last_frame_crosses_16_kib_ends),
+        cmocka_unit_test(a_watch_that_overflows_the_receive_buffer_gets_its_last_event),
         cmocka_unit_test(more_requests_than_a_connection_holds_all_finish),
         cmocka_unit_test(a_connection_full_of_watches_gets_companions),
         cmocka_unit_test(after_a_stall_nothing_new_is_put_on_that_connection),

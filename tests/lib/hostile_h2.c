@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Just enough of an HTTP/2 server (RFC 9113): it does not decode the request's headers, and answers from the
- * static table. Flow control is not looked at: answers are a few bytes. */
+ * static table. Flow control is not looked at: answers fit the initial window. */
 #include "hostile_server.h"
 
 enum {
@@ -17,6 +17,7 @@ enum {
     SETTING_STREAMS_MAX = 3,
     REFUSED_STREAM = 7,
     OPEN_MAX = 1024,
+    TLS_RECORD_MAX = 16384,
 };
 
 struct frame {
@@ -36,11 +37,9 @@ struct h2 {
     size_t open_count;
 };
 
-static bool send_frame(struct h2 *h2, uint8_t type, uint8_t flags, uint32_t stream, const void *payload,
-                       size_t length)
+static void add_frame(struct buf *output, uint8_t type, uint8_t flags, uint32_t stream, const void *payload,
+                      size_t length)
 {
-    uint8_t frame[9 + 64];
-    PRE(length <= 64);
     const uint8_t head[9] = {0,
                              (uint8_t)(length >> 8),
                              (uint8_t)length,
@@ -50,10 +49,24 @@ static bool send_frame(struct h2 *h2, uint8_t type, uint8_t flags, uint32_t stre
                              (uint8_t)(stream >> 16),
                              (uint8_t)(stream >> 8),
                              (uint8_t)stream};
-    memcpy(frame, head, sizeof(head));
+    ENSURE(buf_add(output, (const char *)head, sizeof(head)) == 0);
     if (length)
-        memcpy(frame + 9, payload, length);
-    return hostile_send(h2->connection, (const char *)frame, 9 + length);
+        ENSURE(buf_add(output, payload, length) == 0);
+}
+
+static bool send_and_free(struct h2 *h2, struct buf *output)
+{
+    bool sent = hostile_send(h2->connection, buf_text(output), output->length);
+    buf_done(output);
+    return sent;
+}
+
+static bool send_frame(struct h2 *h2, uint8_t type, uint8_t flags, uint32_t stream, const void *payload,
+                       size_t length)
+{
+    struct buf output = BUF_INIT(TLS_RECORD_MAX);
+    add_frame(&output, type, flags, stream, payload, length);
+    return send_and_free(h2, &output);
 }
 
 static bool read_frame(struct h2 *h2, struct frame *frame)
@@ -79,11 +92,27 @@ static bool send_settings(struct h2 *h2)
     return send_frame(h2, FRAME_SETTINGS, 0, 0, setting, sizeof(setting));
 }
 
+/* Once its headers are decoded, the response is larger than the record. */
+static bool send_full_record(struct h2 *h2, uint32_t stream)
+{
+    static const uint8_t headers[] = {0x88, 0x90}; /* :status: 200, accept-encoding: gzip, deflate */
+    enum { BODY_LENGTH = TLS_RECORD_MAX - (3 * 9) - sizeof(headers) };
+    static const uint8_t body[BODY_LENGTH] = {[BODY_LENGTH - 2] = 'o', 'k'};
+    size_t first_length = BODY_LENGTH - h2->options->last_frame_length;
+    struct buf output = BUF_INIT(TLS_RECORD_MAX);
+    add_frame(&output, FRAME_HEADERS, FLAG_END_HEADERS, stream, headers, sizeof(headers));
+    add_frame(&output, FRAME_DATA, 0, stream, body, first_length);
+    add_frame(&output, FRAME_DATA, FLAG_END_STREAM, stream, body + first_length, BODY_LENGTH - first_length);
+    return send_and_free(h2, &output);
+}
+
 /* ":status: 200" is entry 8 of the static table. */
 static bool answer(struct h2 *h2, uint32_t stream)
 {
     static const uint8_t ok[] = {0x88};
     h2->answered++;
+    if (h2->options->last_frame_length > 0)
+        return send_full_record(h2, stream);
     return send_frame(h2, FRAME_HEADERS, FLAG_END_HEADERS, stream, ok, sizeof(ok)) &&
            send_frame(h2, FRAME_DATA, FLAG_END_STREAM, stream, "ok", 2);
 }

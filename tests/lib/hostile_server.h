@@ -76,6 +76,9 @@ struct hostile_h2 {
     unsigned hold_until;  /* answers wait until so many streams are open at once; 0: none */
     size_t close_at;      /* the connection is closed when so many streams have come; 0: never */
     bool refuse_first;    /* the very first stream is RST with REFUSED_STREAM: the client may repeat it */
+    /* If not 0, zero bytes precede "ok" until a response fills one TLS record. The second of its two DATA
+     * frames has this length. */
+    size_t last_frame_length;
 };
 /* Serves one connection until the peer closes. Each stream whose request is whole counts as a request (its
  * text is "h2"). */
