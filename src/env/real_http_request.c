@@ -8,7 +8,8 @@
 
 /* If a response's last HTTP/2 frame overflows the receive buffer, libcurl 7.88 does not end the request until
  * the server sends something else. Only a larger response can overflow this buffer, and only while other
- * requests read that far ahead of it. The unused part takes no memory. */
+ * requests read that far ahead of it. The unused part takes no memory. Without TLS there is no HTTP/2, and
+ * libcurl would fill the buffer many times before it returns to the event loop. */
 static const long get_buffer_bytes = 512L * 1024;
 
 static void touch(struct env_http *http)
@@ -267,8 +268,6 @@ static void set_method(struct env_http *http, const struct http_request *request
     /* The bound is on the unpacked bytes. A stream is never packed: its lines must come at once. */
     if (get && !http->callbacks.on_data)
         SET(CURLOPT_ACCEPT_ENCODING, "gzip");
-    if (get && request->pool == HTTP_POOL_REQUEST)
-        SET(CURLOPT_BUFFERSIZE, get_buffer_bytes);
 }
 
 /* --- the address ---------------------------------------------------------------------------------------- */
@@ -379,6 +378,8 @@ static void set_url(struct env_http *http, const struct http_request *request)
      */
     SET(CURLOPT_HTTP_VERSION, (long)(address->tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
     SET(CURLOPT_PIPEWAIT, address->tls ? 1L : 0L);
+    if (address->tls && request->pool == HTTP_POOL_REQUEST && strcmp(request->method, "GET") == 0)
+        SET(CURLOPT_BUFFERSIZE, get_buffer_bytes);
     http->uses_tls = address->tls;
     CLEANUP_FREE char *url = xasprintf("%s%s", address->prefix, request->path);
     SET(CURLOPT_URL, url);
