@@ -87,13 +87,10 @@ static const struct option_spec specs[] = {
 };
 
 static const struct option_example examples[] = {
-    {.what = "Run in the cluster, or with kubectl's current context",
-     .line = "neoset-controller --journal /var/lib/neoset/journal.db"},
-    {.what = "Try it in one namespace",
+    {.what = "Try it in one namespace of kubectl's current context",
      .line = "neoset-controller -n demo --journal ./journal.db --lease demo/neoset"},
     {.what = "Record the history of StatefulSets, and change nothing",
      .line = "neoset-controller --history-only -n shop --journal shop.db"},
-    {.what = "Converge and exit", .line = "neoset-controller --journal ./journal.db --no-lease --once"},
     {0},
 };
 
@@ -123,11 +120,10 @@ static const struct option_term variables[] = {
 const struct option_program controller_program = {
     .name = "neoset-controller",
     .summary = "reconciles stateful workloads and journals each change",
-    .description = "Each change to a workload is journaled before the request and after the response. After "
-                   "a crash the controller checks unfinished writes against the API server and resumes. On "
-                   "SIGTERM it waits for in-flight requests, releases the Lease and exits. With "
-                   "ENABLE_BRIDGE=true in the environment it also reconciles GitLabCores and GitLabSecrets; "
-                   "`man neoset-controller` lists their variables.",
+    .description = "After a crash the controller checks unfinished writes and resumes. On SIGTERM it "
+                   "finishes its requests and releases the Lease. With ENABLE_BRIDGE=true in the "
+                   "environment it also reconciles GitLabCores and GitLabSecrets; `man neoset-controller` "
+                   "lists their variables.",
     .examples = examples,
     .options = specs,
     .exits = exits,
