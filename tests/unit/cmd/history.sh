@@ -238,8 +238,13 @@ wait
 # An older image ignores a variable, but exits on a flag that it does not know.
 check "the manifests pass no new flag" test -z "$(grep -rl -e --history-port deploy/controller.yaml deploy/chart/templates)"
 
-# Each example runs as written, in a directory of its own.
-example_runs() { env -C "$(mktemp -d -p "$scratch")" STATE_DIRECTORY="$scratch/none" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1; }
+# Each example runs as written, in a directory of its own that has a recorder's journal.
+example_runs() {
+    local folder
+    folder=$(mktemp -d -p "$scratch")
+    cp tests/golden/audit/statefulset.db "$folder/shop.db"
+    env -C "$folder" STATE_DIRECTORY="$scratch/none" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1
+}
 while read -r example; do
     check "$example" example_runs "$example"
 done < <(grep -hE '^(  neoset-history |neoset-audit (list|.*--dir))' tools/neoset-history deploy/docs/{reference/availability,history}.md)

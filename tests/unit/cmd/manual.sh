@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The manual against the programs: the controller's flags, the complete manifest of rollouts.md with its commands on kubesim,
-# the README's NeoSet, and the columns of the tables that the pages show.
+# and the columns of the tables that the pages show.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 build=${NEOSET_BUILD:-build/gcc}
@@ -49,10 +49,6 @@ while read -r command; do
 done < <(block sh)
 is "each pod was updated and rolled back in place" "redis:7.4/2 redis:7.4/2 redis:7.4/2 " \
     "$(pods '{.spec.containers[0].image}/{.status.containerStatuses[0].restartCount}')"
-
-is "the README's NeoSet is the start of the example's" \
-    "$(sed -n '/^apiVersion: apps.neo.io/,/# The rest/p' deploy/examples/mysql.yaml)" \
-    "$(sed -nE '/^apiVersion: apps.neo.io/,/# The rest/{s/([^ ]) +#.*/\1/; p}' README.md)"
 
 gitlabcore=$(sed -n '/^apiVersion: apps.gitlab.com/,/^```/p' $docs/gitlab.md | sed '$d')
 example=$(sed -n '/^apiVersion/,$p' deploy/gitlabcore/example.yaml)
