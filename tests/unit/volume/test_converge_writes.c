@@ -181,6 +181,7 @@ TABLE(the_wait_for_file_systems_succeeds_only_when_every_pvc_has_the_size)
 #define JUST_CREATED "metadata: {creationTimestamp: '" YOUNG "'},"
 #define STRATEGY(fields) SET("spec: {updateStrategy: {" fields "}}")
 
+/* Trace g5: a new pod is not settled. */
 TABLE(the_delete_waits_for_settled_pods)
 {
     static const struct resize_row rows[] = {
