@@ -18,7 +18,6 @@ open_story() {
     wait_for 20 "kubesim" test -s "$folder/kubeconfig"
     namespace=default
     server_url=$(sed -n 's/^ *server: *"\{0,1\}\([^"]*\)"\{0,1\}$/\1/p' "$folder/kubeconfig")
-    server_call=(curl)
     person_kubeconfig=$folder/kubeconfig controller_kubeconfig=$folder/kubeconfig
     person=(--as person) # its steps are in a journal of its own
     lease=default/neoset

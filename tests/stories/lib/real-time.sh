@@ -1,18 +1,33 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What servers that live in real time share: the clock, requests with curl, and the controller as a process of the story's own.
+# What servers that live in real time share: the clock, requests, and the controller as a process of the story's own.
 
 SERVER_HAS+=" one-life"
 story_began_us=${EPOCHREALTIME/./}
 now_ms() { now_ms=$(((${EPOCHREALTIME/./} - story_began_us) / 1000)); } # into the variable of its name: no process for that
 pause_for() { sleep "$1"; }
 
-request() { # method path [body content-type]
-    local arguments=(-sS --noproxy '*' --max-time 20 --fail-with-body -X "$1")
-    [ $# -lt 3 ] || arguments+=(--data-binary "$3" -H "Content-Type: $4")
-    in_network "${server_call[@]}" "${arguments[@]}" "$server_url$2"
+# Scenarios poll hundreds of times, and starting curl costs more than the server's work. HTTP/1.0 has no chunks to decode.
+# The user agent and the errors are the same as in virtual time (../requests.c).
+send_request() { # method path body content-type command...: the command reads the response's body
+    local LC_ALL=C socket status='' header code=0
+    exec {socket}<>"/dev/tcp/127.0.0.1/${server_url##*:}" || return 1
+    printf '%s %s HTTP/1.0\r\nHost: localhost\r\nUser-Agent: curl\r\n%sContent-Length: %d\r\n\r\n%s' \
+        "$1" "$2" "${4:+Content-Type: $4$'\r\n'}" "${#3}" "$3" >&"$socket"
+    if read -r -t 20 _ status _ <&"$socket"; then
+        while read -r header && [ "$header" != $'\r' ]; do :; done <&"$socket"
+        "${@:5}" <&"$socket" || code=$?
+    fi
+    exec {socket}>&-
+    case $status in
+    2??) return "$code" ;;
+    '') echo "$1 $2: Empty reply from server" >&2 ;;
+    *) echo "$1 $2: The requested URL returned error: $status" >&2 ;;
+    esac
+    return 1
 }
-query() { request GET "$1" | gojq -rc "$2"; } # path jq
+request() { send_request "$1" "$2" "${3:-}" "${4:-}" cat; }                  # method path [body content-type]
+query() { GOMAXPROCS=1 GOGC=400 send_request GET "$1" '' '' gojq -rc "$2"; } # path jq
 
 journal=$folder/journal.db
 [ ! -x "$build-crash/neoset-controller" ] || SERVER_HAS+=" crash-points" # another build of it
@@ -21,7 +36,7 @@ start_controller() {
     local program=$build/neoset-controller
     [ -z "${1:-}" ] || program=$build-crash/neoset-controller
     log_bytes_before=$(stat -c %s "$folder/controller.log" 2>/dev/null || echo 0)
-    NEOSET_CRASH=${1:-} exec_in_network "$program" --kubeconfig "$controller_kubeconfig" --journal "$journal" -n "$namespace" \
+    NEOSET_CRASH=${1:-} "$program" --kubeconfig "$controller_kubeconfig" --journal "$journal" -n "$namespace" \
         --lease "$lease" --listen none >>"$folder/controller.log" 2>&1 &
     controller=$!
 }

@@ -15,6 +15,12 @@ prepare_server() {
     # Established, its storage may still be made ready: 429.
     wait_for 30 "the first list" in_network kubectl get neosets
     bind_controller neoset-controller >/dev/null
+    # The scenarios' own requests are plain HTTP. The controller and neosetctl connect to the API server itself.
+    export server_url
+    server_url=http://127.0.0.1:$(free_ports 1)
+    on_exit end_process proxy 0
+    start_process proxy kubectl proxy --port "${server_url##*:}"
+    wait_ready proxy in_network curl -fsS --noproxy '*' "$server_url/readyz"
 }
 close_server() {
     end_process kubelet
@@ -22,12 +28,8 @@ close_server() {
 }
 
 open_story() {
-    local pki
     use_cluster "$STORY_CLUSTER"
-    pki=$E2E_STATE/pki
     namespace=story-$name
-    server_url=$E2E_SERVER
-    server_call=(curl --cacert "$pki/ca.crt" --cert "$pki/admin.crt" --key "$pki/admin.key")
     sed "s/namespace: default/namespace: $namespace/" "$E2E_STATE/admin.kubeconfig" >"$folder/kubeconfig"
     person_kubeconfig=$folder/kubeconfig controller_kubeconfig=$E2E_STATE/controller.kubeconfig
     person=() poll_seconds=0.8
@@ -44,7 +46,9 @@ end_world() { :; }
 close_story() { # so that many stories do not fill the node; the namespace controller does it later
     api DELETE "/api/v1/namespaces/$namespace" >/dev/null 2>&1 || true
 }
-audit_of_story() { gojq -c --arg namespace "$namespace" 'select(.objectRef.namespace == $namespace)' "$audit_log"; }
+audit_of_story() { # All scenarios share the log, and sed skips a line much faster than gojq.
+    sed -n "/$namespace/p" "$audit_log" | gojq -c --arg namespace "$namespace" 'select(.objectRef.namespace == $namespace)'
+}
 
 # Every pod that is made in the namespace of the story gets a label, and a second container, as a webhook does it.
 admission_policy() {

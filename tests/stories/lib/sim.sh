@@ -30,7 +30,6 @@ open_story() {
     [[ $request_port =~ ^[0-9]+$ ]] || fail "$story_sim is out of date: make tests${CRASH_AT:+ VARIANT=crash}"
     namespace=default
     server_url=$(sed -n 's/^ *server: *//p' "$folder/kubeconfig")
-    server_call=(curl)
     person=(--as person) # its steps are in a journal of its own
     person_kubeconfig=$folder/kubeconfig audit_log=$folder/audit.log journal=$folder/journal.db
     now_ms=0 poll_seconds=1

@@ -166,7 +166,7 @@ scale() { edit "$1" replicas="$2"; }
 refused() { # api's arguments: the server says no, and `seen` is how
     if seen=$(api "$@" 2>&1); then return 1; fi
 }
-neosetctl() { end_plan && KUBECONFIG=$person_kubeconfig in_network "$build/neosetctl" "${person[@]}" -n "$namespace" "$@"; }
+neosetctl() { end_plan && KUBECONFIG=$person_kubeconfig "$build/neosetctl" "${person[@]}" -n "$namespace" "$@"; }
 
 # --- what happens to pods ----------------------------------------------------------------------------------------
 # behave POD WORDS: how the simulated kubelet treats it from now on (tools/kubesim/kubelet.h).
@@ -251,7 +251,7 @@ orphaned_all() { is 0 "$(list pod 'map(.metadata.ownerReferences // [] | length)
 neosetctl_ends_with() { # exit code, words: within ten seconds
     local code=$1
     shift
-    KUBECONFIG=$person_kubeconfig in_network timeout 10 "$build/neosetctl" "${person[@]}" -n "$namespace" "$@" >"$folder/status" 2>&1
+    KUBECONFIG=$person_kubeconfig timeout 10 "$build/neosetctl" "${person[@]}" -n "$namespace" "$@" >"$folder/status" 2>&1
     is "$code" "$?"
 }
 status_ends() { neosetctl_ends_with 0 status "$1" -w; } # the command that waits for a rollout has nothing to wait for
@@ -296,7 +296,7 @@ watch_everything() { # by `one`, when the server is there
     local kind version
     for kind in pod neoset; do
         version=$(version_of "$kind")
-        exec_in_network "${server_call[@]}" -sS --noproxy '*' -N "$server_url$(path_of "$kind")?watch=1&resourceVersion=$version" \
+        curl -sS --noproxy '*' -N "$server_url$(path_of "$kind")?watch=1&resourceVersion=$version" \
             >"$folder/$kind.watch" 2>/dev/null &
         background+=($!) watchers+=($!)
         disown $!
