@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Chooses the timeout of each attempt, and tracks until when it can be applied (README.md, "Slow admission").
+ * Chooses the timeout of each attempt, and tracks until when it can be applied (../manager/README.md,
+ * "Slow admission").
  * An attempt gets a longer timeout only if both kinds of successor will wait for it: a restarted process
  * learns of it from the journal, and a standby from the Lease. */
 #include "control/gateway/internal.h"

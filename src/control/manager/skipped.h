@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Skips the objects that keep crashing this replica (../README.md, "Skipped objects"). No watch delivers such
+ * Skips the objects that keep crashing this replica (README.md, "Skipped objects"). No watch delivers such
  * an object, so ask here before taking one for absent. */
 #pragma once
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Chooses the stages up to the delete for the sizes that a StatefulSet declares (README.md, "Declared
- * sizes"). The PVCs are expanded at once, because a full disk is the usual reason. The recreation can wait
+ * Chooses the stages up to the delete for the sizes that a StatefulSet declares (../deploy/README.md).
+ * The PVCs are expanded at once, because a full disk is the usual reason. The recreation can wait
  * for days, so the run ends instead of polling, and deploy/reconciler.c starts another. */
 #include "volume/converge/internal.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Checks ResourceQuotas against the sum of all expansions (README.md, Converge 3). Each PVC's dry run can
+ * Checks ResourceQuotas against the sum of all expansions (../README.md, Converge 3). Each PVC's dry run can
  * pass although the sum exceeds a quota. No I/O. */
 #pragma once
 
