@@ -27,12 +27,15 @@ cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *n
 {
     if (!volume_is_claim_in_use(claim, set))
         return NULL;
+    /* Otherwise a leader could end the retention, as a leftover, while the command relies on it. */
+    bool takes_over = !declared && retention_declared_sizes(claim);
     CLEANUP_JSON cJSON *owners = json_new_array();
     const cJSON *owner = NULL;
     cJSON_ArrayForEach (owner, owners_of(claim)) {
-        if (is_kind(owner, "Namespace"))
+        if (!is_kind(owner, "Namespace"))
+            json_append_item(owners, json_copy(owner));
+        else if (!takes_over)
             return NULL;
-        json_append_item(owners, json_copy(owner));
     }
     json_append_item(owners, json_make("{apiVersion: v1, kind: Namespace, name: %s, uid: %s}",
                                        kube_object_namespace(set), namespace_uid));

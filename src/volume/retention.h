@@ -12,7 +12,7 @@
 #define RETENTION_ANNOTATION "apps.neo.io/retained-for-resize"
 
 bool retention_is_needed(const cJSON *set);
-/* NULL if the PVC has that owner, or a scale-down has already given it up. declared: the sizes, if the
+/* NULL if the PVC needs no change, or a scale-down has already given it up. declared: the sizes, if the
  * controller resizes for declared ones; else NULL. */
 cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *namespace_uid,
                              const char *declared);

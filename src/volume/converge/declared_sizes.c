@@ -127,8 +127,7 @@ static const char *retained_goal(const struct converge *converge)
     return NULL;
 }
 
-/* Cleans up after a recreation that is no longer wanted, as a part of its operation. Without a goal of
- * ours, the PVCs may be retained for a command that is running. */
+/* Cleans up after a recreation that is no longer wanted, as a part of its operation. */
 static bool choose_cleanup(struct converge *converge)
 {
     const char *goal = converge->options.open_to ?: retained_goal(converge);

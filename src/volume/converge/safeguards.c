@@ -36,6 +36,14 @@ bool is_safeguard(enum converge_stage stage)
     return safeguards[stage].noun != NULL;
 }
 
+/* A command retains the PVCs before it writes its backup. So unless the controller has a backup of its own,
+ * it ends only a retention for declared sizes. */
+static bool is_our_retention(const struct converge *converge, const cJSON *claim)
+{
+    return retention_holds(claim, converge->name) && (!converge_mode_is_declared(converge->options.mode) ||
+                                                      converge->backup || retention_declared_sizes(claim));
+}
+
 /* NULL if the stage has nothing to do for this object now. */
 static cJSON *patch_of(const struct converge *converge, enum converge_stage stage, const cJSON *object)
 {
@@ -48,9 +56,8 @@ static cJSON *patch_of(const struct converge *converge, enum converge_stage stag
                                      converge_mode_is_declared(converge->options.mode) ? converge->sizes
                                                                                        : NULL);
     case CONVERGE_END_RETENTION:
-        return retention_holds(object, converge->name)
-                   ? retention_end_patch(object, snapshot->set, snapshot->pods)
-                   : NULL;
+        return is_our_retention(converge, object) ? retention_end_patch(object, snapshot->set, snapshot->pods)
+                                                  : NULL;
     default:
         return orphan_protection_patch(object, snapshot->set);
     }
@@ -118,7 +125,7 @@ bool choose_end_of_retention(struct converge *converge)
     const cJSON *claim = NULL;
     cJSON_ArrayForEach (claim, snapshot->claims) {
         CLEANUP_JSON cJSON *patch = patch_of(converge, CONVERGE_END_RETENTION, claim);
-        if (patch || !retention_holds(claim, converge->name))
+        if (patch || !is_our_retention(converge, claim))
             continue;
         converge->scale_down_boot_us = converge->scale_down_boot_us ?: snapshot->boot_us;
         if (converge->backup && snapshot->boot_us - converge->scale_down_boot_us < SCALE_DOWN_US) {

@@ -331,12 +331,17 @@ TABLE(the_controller_ends_only_a_retention_for_declared_sizes)
     static const struct resize_row rows[] = {
         {"an earlier leader's", NO_MANIFEST BOTH_PVCS(FOR_SIZES("db")), MODE(DECLARED), .actions = RELEASE},
         {"a command's", NO_MANIFEST BOTH_PVCS(RETAINED), MODE(DECLARED)},
+        {"a command has taken one over", NO_MANIFEST PVC(0, RETAINED) PVC(1, FOR_SIZES("db")), MODE(DECLARED),
+         .actions = "release data-db-1; "},
         {"beside another set's", NO_MANIFEST PVC(0, RETAINED) PVC(x, FOR_SIZES("mq")), MODE(DECLARED)},
         {"beside a stalled scale-down", NO_MANIFEST PVC(0, RETAINED) PVC(2, FOR_SIZES("db")) POD(2, ""),
          MODE(DECLARED)},
         {"its own", NO_MANIFEST SET(DECLARES("2Gi") WHEN_SCALED) BOTH_PVCS(HAS("2Gi")), MODE(DECLARED),
          .actions = "check; retain data-db-0 for data=2Gi; retain data-db-1 for data=2Gi; " REPLACE RELEASE
              DROP_BACKUP},
+        {"a command's, after its own recreation",
+         NO_MANIFEST SET(DECLARES("2Gi") WHEN_SCALED) BOTH_PVCS(HAS("2Gi") RETAINED), MODE(DECLARED),
+         .actions = "check; " REPLACE RELEASE DROP_BACKUP},
     };
     run_resizes(rows, ARRAY_SIZE(rows));
 }

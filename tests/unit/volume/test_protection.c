@@ -141,6 +141,18 @@ TABLE(the_namespace_joins_the_owners_of_each_replicas_pvc)
     }
 }
 
+TABLE(a_command_takes_over_the_controllers_retention)
+{
+    CLEANUP_JSON cJSON *set = row_parse(usual_set);
+    CLEANUP_JSON cJSON *claim =
+        row_parse("{metadata: {name: data-db-0, ownerReferences: [" NAMESPACE
+                  "], annotations: {" RETENTION_ANNOTATION ": db, " BACKUP_FOR_SIZES ": data=2Gi}}}");
+    CLEANUP_JSON cJSON *by_command = retention_begin_patch(claim, set, "n1", NULL);
+    row_expect_yaml("a command", by_command, PATCH("db", "[" NAMESPACE "]"));
+    CLEANUP_JSON cJSON *by_controller = retention_begin_patch(claim, set, "n1", "data=3Gi");
+    row_expect_yaml("the controller", by_controller, NULL);
+}
+
 TABLE(the_namespace_stays_while_the_pvc_would_be_deleted_without_it)
 {
     static const struct {
@@ -193,6 +205,7 @@ int main(void)
         cmocka_unit_test(an_object_that_the_delete_would_not_orphan_is_not_annotated),
         cmocka_unit_test(only_when_scaled_delete_needs_the_retention),
         cmocka_unit_test(the_namespace_joins_the_owners_of_each_replicas_pvc),
+        cmocka_unit_test(a_command_takes_over_the_controllers_retention),
         cmocka_unit_test(the_namespace_stays_while_the_pvc_would_be_deleted_without_it),
         cmocka_unit_test(only_the_annotation_makes_a_retention_ours),
     };
