@@ -15,17 +15,30 @@ void plan_observe_roles(struct plan *plan)
     }
 }
 
-static struct ordered_pod describe(const struct rollout_status *rollout, const struct slot *slot)
+/* A pod whose revision was deleted may never have left the current one. Nor has a pod that runs an older one,
+ * as after a lost status. But a rollback makes the current revision the newest. */
+static bool may_be_ahead(const struct plan *plan, const struct slot *slot)
 {
+    const struct rollout_status *rollout = &plan->next;
+    if (!slot->revision)
+        return false;
+    const struct cached_revision *current =
+        revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, rollout->current_revision);
+    return !current || slot->revision->number > current->number ||
+           str_equal(rollout->current_revision, rollout->update_revision);
+}
+
+static struct ordered_pod describe(const struct plan *plan, const struct slot *slot)
+{
+    const struct rollout_status *rollout = &plan->next;
     bool is_selected = ordinals_has(&rollout->selected, slot->ordinal);
     bool is_updated = slot_has_revision(slot, rollout->update_revision);
     bool is_coming = rollout_status_is_cleared(rollout, slot->ordinal) && !slot_is_live(slot);
     const char *own = own_revision_of(&rollout->own, slot->ordinal);
     bool is_out_of_service =
         slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
-    /* A pod whose revision was deleted may never have left the current one. */
-    bool runs_another = slot_is_ours(slot) && (is_selected || is_updated || slot->revision) &&
-                        !slot_has_revision(slot, rollout->current_revision);
+    bool runs_another = slot_is_ours(slot) && !slot_has_revision(slot, rollout->current_revision) &&
+                        (is_selected || is_updated || may_be_ahead(plan, slot));
     return (struct ordered_pod){
         .is_primary = slot->is_primary,
         .is_postponed = slot->is_postponed && slot_is_live(slot),
@@ -50,7 +63,7 @@ void plan_order(struct plan *plan)
     for (int i = 0; i < spec->replicas; i++) {
         first[i].is_postponed = ordinals_has(&plan->next.postponed, first[i].ordinal) &&
                                 !slot_has_revision(&first[i], plan->next.update_revision);
-        pods[i] = describe(&plan->next, &first[i]);
+        pods[i] = describe(plan, &first[i]);
     }
     plan->partition = order_by_role(spec, !plan->next.current_was_available, pods);
     for (int i = 0; i < spec->replicas; i++) {
