@@ -4,6 +4,7 @@
 #include "base/time_text.h"
 
 #define BRIEF_US (MEMBER_BRIEF_S * US_PER_S)
+#define BRIEF_IN_A_ROW_US (3 * US_PER_S)
 /* 40 notes at once and 120 more in a day. The last 8 are for the notes of a fold. */
 #define NOTE_COST_US (720 * US_PER_S)
 #define DEBT_MAX_US (40 * NOTE_COST_US)
@@ -125,7 +126,8 @@ static bool may_be_brief(const struct series *series)
 static bool drop_if_brief(struct series *series)
 {
     const struct sample *first = series->pending;
-    if (!may_be_brief(series) || first->next->since_us - first->since_us >= BRIEF_US)
+    int64_t length_us = first->next->since_us - first->since_us;
+    if (!may_be_brief(series) || length_us >= BRIEF_US || first->dropped_us + length_us >= BRIEF_IN_A_ROW_US)
         return false;
     CLEANUP_JSON cJSON *before = sample_state(series->noted);
     CLEANUP_JSON cJSON *state = sample_state(first);
@@ -133,6 +135,7 @@ static bool drop_if_brief(struct series *series)
     if (!state || !state_adds_nothing(state, before, after))
         return false;
     first->next->may_fold &= first->may_fold;
+    first->next->dropped_us = (int32_t)(first->dropped_us + length_us);
     free(take_first(series));
     return true;
 }

@@ -10,6 +10,7 @@ struct sample {
     struct sample *next;
     int64_t since_us;
     int64_t seen_boot_us;
+    int32_t dropped_us;  /* the length of the brief states that were left out just before it */
     bool is_down;        /* a member that does not serve */
     bool may_fold;       /* into the sample before it */
     bool was_found;      /* MEMBER_FOUND */
