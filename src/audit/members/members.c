@@ -15,11 +15,17 @@ static int compare_members(const struct stretch *left, const struct stretch *rig
     return compare_owners(left, right) ?: strverscmp(left->pod, right->pod);
 }
 
+static int by_member_then_journal(const void *a, const void *b)
+{
+    const struct stretch *left = a, *right = b;
+    int order = compare_members(left, right) ?: COMPARE(left->journal, right->journal);
+    return order ?: COMPARE(left->seq, right->seq);
+}
+
 static int by_writing(const void *a, const void *b)
 {
     const struct stretch *left = a, *right = b;
-    int order = compare_members(left, right) ?: COMPARE(left->noted_us, right->noted_us);
-    return order ?: COMPARE(left->seq, right->seq);
+    return COMPARE(left->noted_us, right->noted_us) ?: COMPARE(left->seq, right->seq);
 }
 
 static int by_start(const void *a, const void *b)
@@ -66,9 +72,20 @@ static void keep_note(struct stretches *member, size_t index)
     member->items[index] = dropped;
 }
 
-/* notes are in the order of their writing. */
+static void merge_journals(struct stretch *notes, size_t count)
+{
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && notes[end].journal == notes[first].journal)
+            end++;
+        members_correct_times(&notes[first], end - first);
+    }
+    SORT(notes, count, by_writing);
+}
+
+/* notes are one member's, by journal. */
 static struct stretches order_notes(const struct audit *audit, struct stretch *notes, size_t count)
 {
+    merge_journals(notes, count);
     struct stretches member = {.items = notes};
     bool has_noted[AUDIT_JOURNALS_MAX] = {0};
     int64_t latest_us = 0;
@@ -80,9 +97,10 @@ static struct stretches order_notes(const struct audit *audit, struct stretch *n
         else if (notes[i].is_repeated && *has_original)
             continue;
         *has_original = true;
+        if (notes[i].is_found && !notes[i].is_repeated && member.count > 0)
+            notes[i].since_us =
+                MAX(latest_us, members_date_found(&notes[member.count - 1], &notes[i], count - i));
         latest_us = MAX(latest_us, notes[i].since_us);
-        if (notes[i].is_found && !notes[i].is_repeated)
-            notes[i].since_us = latest_us;
         keep_note(&member, i);
     }
     SORT(member.items, member.count, by_start);
@@ -144,7 +162,7 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
     known_us = MIN(known_us, until_us ?: INT64_MAX);
     struct stretch *all = members->all.items;
     struct workload *workload = NULL;
-    SORT(all, members->all.count, by_writing);
+    SORT(all, members->all.count, by_member_then_journal);
     for (size_t first = 0, end = 0; first < members->all.count; first = end) {
         while (end < members->all.count && compare_members(&all[first], &all[end]) == 0)
             end++;

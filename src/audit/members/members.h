@@ -127,6 +127,11 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
 void members_mark_update(struct members *members, const struct model_outage *outage);
 void members_done(struct members *members);
 /* The steps of members_finish() that have their own files. */
+/* notes are one member's in one journal, by sequence number. */
+void members_correct_times(struct stretch *notes, size_t count);
+/* When the first of these notes began, which a list found. If no timestamp tells it from the state before,
+ * that one counts until the finding, as it does within a journal. */
+int64_t members_date_found(const struct stretch *before, const struct stretch *notes, size_t count);
 void members_find_changes(const struct workload *workload, struct stretches *member);
 void members_count_ready(struct workload *workload);
 
