@@ -237,7 +237,7 @@ static void add_event(struct moments *moments, const struct incident *incident, 
     if (!moment)
         moment = APPEND(moments->items, moments->count,
                         (struct moment){is_older ? event->until_us : event->at_us, .event = event,
-                                        .text = STEAL(text), .names = json_new_array(), .rank = rank,
+                                        .text = STEAL(text), .names = json_new_array(), .rank = (int)rank,
                                         .order = moments->count});
     if (predicate_of(event) && !json_has_str(moment->names, event->name))
         json_append_str(moment->names, event->name);
