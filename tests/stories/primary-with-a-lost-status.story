@@ -25,3 +25,21 @@ Then the replica keeps it
 wait_until status_is db doneOrdinals '[0]'
 check status_is db currentRevisionName "$current"
 stays 3 images_are db app:v2 app:v1
+
+Given a pod on a revision whose rollback has not reached it
+neoset mq replicas=2 podManagementPolicy=Parallel partition=1 "$(primary)"
+wait_until settled mq
+promote mq-0
+current=$(status mq currentRevisionName)
+pause_for 2
+set_image mq app:v2
+wait_until status_is mq doneOrdinals '[1]'
+patch neoset mq '{"spec":{"updateStrategy":{"pause":true}}}'
+set_image mq app:v1
+wait_until object_is revision "$current" .revision 3
+When the NeoSet is created again with a further template
+delete neoset mq orphan
+wait_until gone neoset mq
+neoset mq replicas=2 podManagementPolicy=Parallel partition=2 "$(primary)" image=app:v3
+Then the partition does not hold that pod, although its revision has the lower number
+wait_until images_are mq app:v1 app:v3

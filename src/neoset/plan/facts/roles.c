@@ -16,7 +16,7 @@ void plan_observe_roles(struct plan *plan)
 }
 
 /* A pod whose revision was deleted may never have left the current one. Nor has a pod that runs an older one,
- * as after a lost status. But a rollback makes the current revision the newest. */
+ * as after a lost status. A rollback renumbers its revision, so the numbers alone do not show that. */
 static bool may_be_ahead(const struct plan *plan, const struct slot *slot)
 {
     const struct rollout_status *rollout = &plan->next;
@@ -25,6 +25,7 @@ static bool may_be_ahead(const struct plan *plan, const struct slot *slot)
     const struct cached_revision *current =
         revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, rollout->current_revision);
     return !current || slot->revision->number > current->number ||
+           slot->revision->created_us > current->created_us ||
            str_equal(rollout->current_revision, rollout->update_revision);
 }
 
