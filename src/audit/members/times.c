@@ -14,7 +14,7 @@ static int64_t newest_timestamp_us(const struct stretch *note)
 }
 
 /* If the controller's clock was set back, its earlier notes lie in the future. But the new time may be the
- * wrong one, so nothing moves before the last timestamp from Kubernetes. */
+ * wrong one, so it does not count if it precedes a timestamp from Kubernetes. */
 static void follow_clock_back(struct stretch *notes, size_t count)
 {
     CLEANUP_FREE int64_t *proven_us = xcalloc(count, sizeof *proven_us);
@@ -22,8 +22,8 @@ static void follow_clock_back(struct stretch *notes, size_t count)
         proven_us[i] = MAX(i > 0 ? proven_us[i - 1] : 0, newest_timestamp_us(&notes[i]));
     int64_t limit_us = INT64_MAX;
     for (size_t i = count; i-- > 0;) {
-        int64_t written_us = MAX(notes[i].noted_us, proven_us[i]);
-        limit_us = MIN(limit_us, written_us);
+        if (notes[i].noted_us >= proven_us[i])
+            limit_us = MIN(limit_us, notes[i].noted_us);
         notes[i].noted_us = MIN(notes[i].noted_us, limit_us);
         notes[i].since_us = MIN(notes[i].since_us, limit_us);
     }
@@ -45,7 +45,7 @@ int64_t members_date_found(const struct stretch *before, const struct stretch *n
         newest_timestamp_us(notes) > newest_timestamp_us(before))
         return notes->since_us;
     for (size_t i = 1; i < count; i++)
-        if (!notes[i].is_repeated)
+        if (!notes[i].is_repeated && (!notes[i].is_found || notes[i].since_us > before->since_us))
             return MIN(notes->noted_us, notes[i].since_us);
     return notes->noted_us;
 }

@@ -48,7 +48,7 @@ static void a_clock_that_starts_in_1970_moves_no_earlier_state(void **state)
 {
     (void)state;
     struct stretch notes[] = {{.since_us = 100, .noted_us = 100, .ready_us = 100},
-                              {.since_us = 200, .noted_us = 200, .deleted_us = 200},
+                              {.since_us = 200, .noted_us = 200},
                               {.since_us = 200, .noted_us = 1}};
     assert_corrected(notes, (int64_t[]){100, 200, 200});
 }
@@ -62,6 +62,8 @@ static void a_change_without_a_timestamp_is_dated_by_its_finding(void **state)
                               {.since_us = 480}};
     assert_int_equal(members_date_found(&before, notes, 2), 500);
     assert_int_equal(members_date_found(&before, notes, 3), 480);
+    notes[1] = (struct stretch){.since_us = 100, .is_found = true}; /* by a third journal */
+    assert_int_equal(members_date_found(&before, notes, 2), 500);
     notes[0].is_ready = true; /* in the second of its creation */
     assert_int_equal(members_date_found(&before, notes, 1), 100);
 }
