@@ -8,7 +8,7 @@ from pathlib import Path
 from cluster import Cluster, Object, require
 
 # These writes carry no step key. Recovery calls them applied when it finds their effect, whoever caused it.
-KEYLESS = ("delete", "evict", "restore-managers", "apply", "apply-new")
+KEYLESS = ("delete", "evict", "restore-managers", "apply", "apply-new", "patch-metadata")
 
 
 class Journal:
@@ -31,7 +31,7 @@ class Journal:
     def steps(self) -> list[sqlite3.Row]:
         return self.rows("""
             SELECT i.seq, i.action, i.object, i.name, i.version, i.audit_id, i.reason, i.version = o.version AS is_same,
-                   o.kind AS outcome, o.http, o.reason AS explanation
+                   o.kind AS outcome, o.http, o.reason AS explanation, (SELECT bytes FROM body WHERE step = i.seq) AS body
             FROM entry i
             LEFT JOIN entry o ON o.step = i.seq AND o.kind IN ('applied', 'rejected', 'overtaken', 'not_sent', 'absent')
             WHERE i.kind = 'intent' AND i.seq > :start ORDER BY i.seq""")
@@ -68,6 +68,10 @@ class Journal:
             return not found
         if (step["explanation"] or "").startswith("unconfirmed"):
             return step["audit_id"].rpartition("-")[0].removeprefix("neo-") + '"' not in json.dumps(found)
+        if step["action"] == "patch-metadata":
+            sent = json.loads(step["body"])["metadata"].get("annotations")
+            if not (sent and found and sent.items() <= found["metadata"].get("annotations", {}).items()):
+                return False
         is_inferred = step["action"] in KEYLESS and step["outcome"] == "applied" and not step["http"]
         return is_inferred and not (found and found["metadata"]["resourceVersion"] == step["version"])
 

@@ -35,6 +35,7 @@ SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delet
 # An injected bug for each excuse of Journal.is_excused(), and a cell that must fail with it.
 BUGS = {"step-key-is-overlooked": "resize/grow-claim.PersistentVolumeClaim/after/lose-pod",
         "created-object-is-not-found": "resize/create-revision.ControllerRevision/after/lose-pod",
+        "unsent-annotation-is-applied": "resize/patch-metadata.Pod/before/delete",
         "unsent-delete-is-applied": "replace/delete.PersistentVolumeClaim/before/same"}
 Play = Callable[[Cluster], object]
 serials = itertools.count(1)
