@@ -15,8 +15,8 @@ send_request() { # method path body content-type command...: the command reads t
     printf '%s %s HTTP/1.0\r\nHost: localhost\r\nUser-Agent: curl\r\n%sContent-Length: %d\r\n\r\n%s' \
         "$1" "$2" "${4:+Content-Type: $4$'\r\n'}" "${#3}" "$3" >&"$socket"
     if read -r -t 20 _ status _ <&"$socket"; then
-        while read -r header && [ "$header" != $'\r' ]; do :; done <&"$socket"
-        "${@:5}" <&"$socket" || code=$?
+        while read -r -t 20 header && [ "$header" != $'\r' ]; do :; done <&"$socket"
+        timeout --foreground 20 "${@:5}" <&"$socket" || code=$?
     fi
     exec {socket}>&-
     case $status in
