@@ -23,9 +23,11 @@ enum { MEMBER_BRIEF_S = 2 };
 #define MEMBER_SINCE_US "since_us"
 #define MEMBER_FOUND "found" /* by a list, so since_us is an estimate and earlier states may be missing */
 #define MEMBER_REPEATED "repeated" /* it was noted before, possibly by another leader */
-#define MEMBER_FOLDED "folded"     /* {since_us, states, downs}: what was left out just before this state */
+#define MEMBER_FOLDING "folding"   /* later changes of readiness may be held back, for up to MEMBER_FOLD_S */
+#define MEMBER_FOLDED "folded"     /* {since_us, states, downs, down_us}: what was left out just before it */
 #define MEMBER_STATES "states"
 #define MEMBER_DOWNS "downs"
+#define MEMBER_DOWN_US "down_us" /* how long the pod did not serve; also if 0, but absent in 0.9 */
 
 /* Of a pod, PVC or workload. */
 #define MEMBER_UID "uid" /* absent if the pod or workload does not exist */
@@ -35,6 +37,7 @@ enum { MEMBER_BRIEF_S = 2 };
 /* Of a member, next to HISTORY_REVISION (a name), HISTORY_NODE and HISTORY_REASON. */
 #define MEMBER_READY "ready"
 #define MEMBER_READY_US "ready_us" /* the last transition of Ready, in either direction */
+#define MEMBER_GATED "gated"       /* our readiness gate was closed when this state began */
 #define MEMBER_RELEASED "released" /* another controller has the pod, so its state is unknown */
 #define MEMBER_CONTAINERS "containers"
 #define MEMBER_VOLUMES "volumes"

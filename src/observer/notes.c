@@ -19,16 +19,20 @@ enum { BATCH_MAX = 256 };
 
 static int64_t write_sample(const struct observer *observer, struct subject *subject, bool is_repeated)
 {
-    const struct sample *sample = is_repeated ? subject->series.noted : subject->series.pending;
-    const struct fold *fold = &subject->series.fold;
+    const struct series *series = &subject->series;
+    const struct sample *sample = is_repeated ? series->noted : series->pending;
+    const struct fold *fold = &series->fold;
     CLEANUP_JSON cJSON *detail = sample_state(sample) ?: json_new_object();
     json_add_int64(detail, MEMBER_SINCE_US, sample->since_us);
     if (is_repeated || sample->was_found)
         json_add_bool(detail, is_repeated ? MEMBER_REPEATED : MEMBER_FOUND, true);
     if (!is_repeated && fold->states)
         json_add_item(detail, MEMBER_FOLDED,
-                      json_make("{%s: %jd, %s: %d, %s: %d}", MEMBER_SINCE_US, fold->since_us, MEMBER_STATES,
-                                fold->states, MEMBER_DOWNS, fold->downs));
+                      json_make("{%s: %jd, %s: %d, %s: %d, %s: %jd}", MEMBER_SINCE_US, fold->since_us,
+                                MEMBER_STATES, fold->states, MEMBER_DOWNS, fold->downs, MEMBER_DOWN_US,
+                                series_fold_down_us(series)));
+    if (is_repeated ? series->is_fold_open : series_opens_fold(series, env_boot_us(observer->env)))
+        json_add_bool(detail, MEMBER_FOLDING, true);
     subject->has_notes = true;
     subject->was_repeated = is_repeated;
     const char *action = subject->ordinal == WORKLOAD_ITSELF ? MEMBER_NOTE_WORKLOAD : MEMBER_NOTE;
@@ -165,8 +169,8 @@ void notes_repeat_pruned(void *context, int64_t through_seq)
 static void restore_state(const struct observer *observer, struct subject *subject,
                           const struct journal_entry *note, cJSON *detail)
 {
-    static const char *const of_note[] = {HISTORY_OWNER, MEMBER_SINCE_US, MEMBER_FOUND, MEMBER_REPEATED,
-                                          MEMBER_FOLDED};
+    static const char *const of_note[] = {HISTORY_OWNER,   MEMBER_SINCE_US, MEMBER_FOUND,
+                                          MEMBER_REPEATED, MEMBER_FOLDED,   MEMBER_FOLDING};
     struct series *series = &subject->series;
     const struct sample sample = {
         .since_us = json_int64_or(detail, MEMBER_SINCE_US, note->at_us),
@@ -178,6 +182,7 @@ static void restore_state(const struct observer *observer, struct subject *subje
     CLEANUP_JSON cJSON *before = series_state(series);
     if (series_add(series, before, detail, &sample))
         series_advance(series, note->seq, sample.seen_boot_us);
+    series->is_fold_open = false; /* it ended with its run */
     series->note_seq = note->seq;
     series->noted_boot_us = sample.seen_boot_us;
     subject->has_notes = true;

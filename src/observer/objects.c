@@ -140,6 +140,7 @@ static void set_pod(struct observer *observer, struct subject *member, const cJS
         json_add_item(after, MEMBER_VOLUMES, json_copy(json_get(before, MEMBER_VOLUMES)));
     else if (observer->is_listed && !json_get(before, MEMBER_UID))
         add_volumes(observer, member, after);
+    state_add_gate(after, pod, before);
     member->mark = observer->sources[KUBE_POD].mark;
     set_state(observer, member, before, after, state_last_start_us(pod));
     events_follow(observer, member, before, after);

@@ -12,8 +12,11 @@
 /* A pod that was replaced or updated gets enough notes to start. */
 #define RENEWED_DEBT_US (28 * NOTE_COST_US)
 #define FOLD_LENGTH_US (MEMBER_FOLD_S * US_PER_S)
-/* A fold ends once the pod has served this long. */
-#define RECOVERED_US (30 * US_PER_S)
+/* A state that lasts this long ends a fold. */
+#define LASTING_US (30 * US_PER_S)
+/* In a crash loop, each back-off is such a state. They leave notes for the recovery and for Warning Events.
+ */
+#define STILL_DOWN_DEBT_US (37 * NOTE_COST_US)
 /* More than a kubelet takes to report a change. */
 #define LATE_US (10 * US_PER_S)
 
@@ -142,7 +145,23 @@ static bool drop_if_brief(struct series *series)
 
 static bool is_folding(const struct series *series, int64_t now_us)
 {
-    return series->noted && series->pending->may_fold && debt_at(series, now_us) > FOLD_DEBT_US;
+    return series->is_fold_open && series->pending->may_fold && debt_at(series, now_us) > FOLD_DEBT_US;
+}
+
+/* When the rate limit allows a note of the first pending sample, if that lasts. */
+static int64_t allowed_us(const struct series *series, int64_t now_us)
+{
+    bool is_still_down = series->pending->is_down && series->noted->is_down;
+    return now_us + debt_at(series, now_us) - (is_still_down ? STILL_DOWN_DEBT_US : DEBT_MAX_US);
+}
+
+int64_t series_fold_down_us(const struct series *series)
+{
+    const struct fold *fold = &series->fold;
+    int64_t until_us = series->pending->since_us;
+    int64_t down_us = fold->down_us + (fold->ends_down ? MAX(0, until_us - fold->last_us) : 0);
+    /* correct_late_arrivals() can move the end to before states that are counted already. */
+    return MAX(0, MIN(down_us, until_us - fold->since_us));
 }
 
 static bool fold_if_limited(struct series *series, int64_t now_us)
@@ -151,8 +170,13 @@ static bool fold_if_limited(struct series *series, int64_t now_us)
     struct fold *fold = &series->fold;
     if (!is_folding(series, now_us) || !first->next->may_fold)
         return false;
+    /* A new leader, or a watch that resumes, has states that are over already. */
+    if (first->next->since_us - first->since_us >= LASTING_US && allowed_us(series, now_us) <= now_us)
+        return false;
     if (!fold->states)
         *fold = (struct fold){.since_us = first->since_us, .ends_down = series->noted->is_down};
+    fold->down_us = series_fold_down_us(series);
+    fold->last_us = first->since_us;
     fold->states++;
     fold->downs += first->is_down && !fold->ends_down;
     fold->ends_down = first->is_down;
@@ -162,12 +186,18 @@ static bool fold_if_limited(struct series *series, int64_t now_us)
 
 static int64_t fold_end_us(const struct series *series, int64_t now_us)
 {
-    int64_t end_us = series->noted_boot_us + FOLD_LENGTH_US;
-    if (!series->pending->is_down)
-        end_us = MIN(end_us, series->pending->seen_boot_us + RECOVERED_US);
-    else if (!series->noted->is_down)
-        end_us = now_us;
+    bool goes_down = series->pending->is_down && !series->noted->is_down;
+    int64_t end_us = goes_down ? now_us : series->pending->seen_boot_us + LASTING_US;
+    end_us = MIN(MAX(end_us, allowed_us(series, now_us)), series->noted_boot_us + FOLD_LENGTH_US);
     return MAX(end_us, now_us + debt_at(series, now_us) - DEBT_MAX_US);
+}
+
+/* A member that serves has its next change noted at once, for as long as there are notes left. */
+bool series_opens_fold(const struct series *series, int64_t now_us)
+{
+    const struct sample *first = series->pending;
+    return first->may_fold && debt_at(series, now_us) + NOTE_COST_US >
+                                  (first->is_down ? FOLD_DEBT_US : DEBT_MAX_US - NOTE_COST_US);
 }
 
 int64_t series_due_us(struct series *series, int64_t now_us)
@@ -192,6 +222,7 @@ static void move_on(struct series *series, int64_t note_seq)
 
 void series_advance(struct series *series, int64_t note_seq, int64_t now_us)
 {
+    series->is_fold_open = series_opens_fold(series, now_us);
     move_on(series, note_seq);
     series->noted_boot_us = now_us;
     if (series->noted->may_fold)

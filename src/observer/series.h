@@ -26,8 +26,11 @@ struct series {
     /* The rate limit: each note adds to the debt, and time pays it off. */
     int64_t debt_us;
     int64_t debt_boot_us;
+    bool is_fold_open; /* the note of `noted` has MEMBER_FOLDING; nothing is folded otherwise */
     struct fold {
         int64_t since_us;
+        int64_t last_us; /* when the last of its states began */
+        int64_t down_us; /* until last_us */
         int states;
         int downs;
         bool ends_down;
@@ -47,6 +50,10 @@ bool series_add(struct series *series, const cJSON *before, const cJSON *after, 
 void series_confirm(struct series *series);
 /* Leaves out what needs no note. Returns when the first pending sample is due, or INT64_MAX. */
 int64_t series_due_us(struct series *series, int64_t now_us);
+/* How long the member was down in the fold, which ends at the first pending sample. */
+int64_t series_fold_down_us(const struct series *series);
+/* Whether states may be folded after the first pending sample, if that is noted now. */
+bool series_opens_fold(const struct series *series, int64_t now_us);
 /* The first pending sample was noted. */
 void series_advance(struct series *series, int64_t note_seq, int64_t now_us);
 /* Gives up the samples that were seen before then, except for the current one. Returns whether there were

@@ -4,6 +4,7 @@
 #include "base/redact.h"
 #include "base/time_text.h"
 #include "base/utf8.h"
+#include "control/step.h"
 #include "kube/kubelet_reason.h"
 #include "kube/object.h"
 #include "kube/pod.h"
@@ -127,6 +128,14 @@ int64_t state_last_start_us(const cJSON *pod)
     return last_us;
 }
 
+/* The kubelet can report a closed gate after we have opened it again. A new pod has no such condition yet. */
+static bool is_gated(const cJSON *pod)
+{
+    const char *gate = json_str(kube_object_condition(pod, STEP_GATE_CONDITION), "status");
+    const char *why_unready = json_str(kube_object_condition(pod, "Ready"), "message") ?: "";
+    return gate && (!str_equal(gate, "True") || strstr(why_unready, STEP_GATE_CONDITION "\" is not"));
+}
+
 cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
 {
     cJSON *state = state_of_object(pod, true);
@@ -145,6 +154,16 @@ cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
     add_containers(containers, pod, false);
     add_containers(containers, pod, true);
     return state;
+}
+
+void state_add_gate(cJSON *state, const cJSON *pod, const cJSON *before)
+{
+    /* The gate alone makes no new state, which would cost two more notes for each update. */
+    add_flag(state, MEMBER_GATED, json_bool_or(before, MEMBER_GATED, false));
+    if (!before || !json_equal(before, state)) {
+        json_remove(state, MEMBER_GATED);
+        add_flag(state, MEMBER_GATED, is_gated(pod));
+    }
 }
 
 cJSON *state_of_claim(const cJSON *claim)
@@ -245,8 +264,8 @@ bool state_images_differ(const cJSON *before, const cJSON *after)
 
 bool state_may_fold(const cJSON *before, const cJSON *after)
 {
-    static const char *const kept[] = {MEMBER_UID,   MEMBER_DELETED_US, HISTORY_REVISION,
-                                       HISTORY_NODE, HISTORY_REASON,    MEMBER_VOLUMES};
+    static const char *const kept[] = {MEMBER_UID,     MEMBER_DELETED_US, HISTORY_REVISION, HISTORY_NODE,
+                                       HISTORY_REASON, MEMBER_VOLUMES,    MEMBER_GATED};
     for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
         if (!is_equal(json_get(before, kept[i]), json_get(after, kept[i])))
             return false;

@@ -3,6 +3,7 @@
 
 #include "journal/history.h"
 #include "neoset/controller/releases.h"
+#include "neoset/model/bodies/revision.h"
 
 const struct journal_open_operation *operation_find_open(struct controller *controller,
                                                          const struct cached_set *set, const char *kind)
@@ -36,6 +37,10 @@ void operation_name_release(struct controller *controller, const struct cached_s
 {
     struct release release = release_of_template(controller, set);
     release_describe(&release, json_str(edit, RELEASE_CHART), detail);
+    /* A rollout to a new template begins before its revision is created. */
+    CLEANUP_FREE char *new_name =
+        revision_name(set->name, set->template_digest, set->rollout.collision_count);
+    json_add_str(detail, HISTORY_CONTROLLER_REVISION, release.revision ? release.revision->name : new_name);
 }
 
 void operation_mark_begun(cJSON *detail)

@@ -296,6 +296,121 @@ SCENARIO(a_fold_counts_each_flap_and_dates_the_recovery)
     assert_int_equal(strtol(last(MEMBER, "folded.downs"), NULL, 10) + noted, FLAPS);
 }
 
+static void flap(int times, int down_s, int ready_s)
+{
+    for (int i = 0; i < times; i++) {
+        set_ready("False");
+        run_for(down_s);
+        set_ready("True");
+        run_for(ready_s);
+    }
+}
+
+/* Returns a condition for the notes that follow. */
+static const char *deploy_to_flap(void)
+{
+    deploy();
+    silence_kubelet();
+    set_ready("True");
+    run_for(10);
+    return from_now(MEMBER);
+}
+
+/* As a reader adds them up from these notes. */
+static const char *seconds_down(const char *condition)
+{
+    return sql(cluster.scene,
+               TEXT("SELECT round(sum(us) / 1e6) FROM (SELECT coalesce(detail ->> '$.folded.down_us', 0) +"
+                    " iif(detail ->> 'ready', 0, lead(coalesce(detail ->> '$.folded.since_us',"
+                    " detail ->> 'since_us')) OVER (ORDER BY seq) - (detail ->> 'since_us')) AS us"
+                    " FROM entry WHERE %s)",
+                    condition));
+}
+
+SCENARIO(folds_keep_the_time_down_within_the_rate_limit)
+{
+    const char *later = deploy_to_flap();
+    flap(50, 3, 7);
+    flap(24, 40, 35);
+    run_for(MEMBER_FOLD_S);
+    assert_string_equal(seconds_down(later), "1110.0");
+    assert_in_range(entries(later), 35, 45);
+    assert_string_equal(sql(cluster.scene,
+                            "SELECT min(announced) FROM (SELECT detail, lag(detail ->> 'folding' NOTNULL)"
+                            " OVER (ORDER BY seq) AS announced FROM entry WHERE " MEMBER ")"
+                            " WHERE detail -> 'folded' NOTNULL"),
+                        "1");
+}
+
+SCENARIO(an_outage_of_30_s_ends_a_fold)
+{
+    deploy_to_flap();
+    flap(30, 3, 7);
+    int64_t down_us = env_wall_us(cluster.scene->world);
+    set_ready("False");
+    run_for(40);
+    assert_in_range(strtoll(last(MEMBER, "since_us"), NULL, 10), down_us, down_us + US_PER_S);
+    assert_string_equal(last(MEMBER, "ready"), "-");
+}
+
+SCENARIO(an_open_fold_shows_in_the_last_note)
+{
+    deploy_to_flap();
+    flap(5, 3, 7);
+    assert_int_equal(entries("detail ->> 'folding'"), 0);
+    flap(25, 3, 7);
+    assert_string_equal(last(MEMBER, "folding"), "1");
+    set_ready("False");
+    run_for(40);
+    const char *later = from_now(MEMBER);
+    restart();
+    assert_int_equal(entries(later), 0);
+    set_ready("True");
+    run_for(40);
+    assert_string_equal(all(later, "folding"), "-");
+}
+
+SCENARIO(a_closed_gate_differs_from_a_failure)
+{
+    deploy();
+    assert_int_equal(entries("detail ->> 'gated'"), 0);
+    const char *later = from_now(MEMBER);
+    set_image(cluster.scene, "mysql:8.1");
+    run_for(120);
+    assert_true(str_starts_with(all(later, "gated"), "1 "));
+    assert_true(str_starts_with(all(later, "ready"), "- "));
+    assert_string_equal(last(MEMBER, "gated"), "-");
+    later = from_now(MEMBER);
+    edit(POD, "{metadata: {annotations: {kubesim.neo.io/behaviour: never-ready}}}");
+    run_for(60);
+    assert_string_equal(all(later, "gated"), "-");
+}
+
+SCENARIO(a_gate_that_the_kubelet_reports_late_is_noted)
+{
+    const char *later = deploy_to_flap();
+    edit(POD "/status",
+         "{status: {conditions: [{type: Ready, status: 'False', reason: ReadinessGatesNotReady,"
+         " message: 'the status of pod readiness gate \"" STEP_GATE_CONDITION
+         "\" is not \"True\", but False'}]}}");
+    run_for(1);
+    set_ready("True");
+    run_for(10);
+    assert_true(str_starts_with(all(later, "gated"), "1 "));
+}
+
+SCENARIO(a_rollout_names_the_revision_of_its_members)
+{
+    static const char *const images[] = {"mysql:8.1", "mysql:8.0"};
+    deploy();
+    for (size_t i = 0; i < ARRAY_SIZE(images); i++) {
+        const char *later = from_now("kind = 'begin' AND action = 'rollout'");
+        set_image(cluster.scene, images[i]);
+        run_for(120);
+        assert_string_equal(all(later, "controller_revision"), last(MEMBER, "revision"));
+    }
+}
+
 SCENARIO(a_change_after_a_week_repeats_the_whole_workload)
 {
     deploy();
@@ -544,6 +659,12 @@ int main(void)
         TEST(a_new_leader_notes_what_it_saw_without_a_leader),
         TEST(a_day_of_crashes_is_folded),
         TEST(a_fold_counts_each_flap_and_dates_the_recovery),
+        TEST(folds_keep_the_time_down_within_the_rate_limit),
+        TEST(an_outage_of_30_s_ends_a_fold),
+        TEST(an_open_fold_shows_in_the_last_note),
+        TEST(a_closed_gate_differs_from_a_failure),
+        TEST(a_gate_that_the_kubelet_reports_late_is_noted),
+        TEST(a_rollout_names_the_revision_of_its_members),
         TEST(a_change_after_a_week_repeats_the_whole_workload),
         TEST(retention_keeps_the_current_state),
         TEST(a_probes_numbers_are_recorded_and_its_text_is_not),
