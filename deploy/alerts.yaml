@@ -144,7 +144,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: The volumes of StatefulSet {{ $labels.namespace }}/{{ $labels.name }} do not have the size that was deployed.
+          summary: The volumes of StatefulSet {{ $labels.namespace }}/{{ $labels.name }} do not have the size that was deployed, or it is stuck terminating.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why statefulset/{{ $labels.name }}`, then describe the PVC that it names.
   - name: gitlabcores
     rules:

@@ -6,6 +6,7 @@
 #include "control/manager/notice.h"
 #include "kube/object.h"
 #include "volume/backup.h"
+#include "volume/leftover.h"
 #include "volume/managed.h"
 
 #include <utlist.h>
@@ -39,6 +40,7 @@ struct abandoned {
     int64_t after_us;
     struct kept_manifest *backup;
     struct abandoned_taker taker;
+    struct leftovers *leftovers;
 };
 
 static void check(void *context);
@@ -89,6 +91,7 @@ void abandoned_offer_to(struct abandoned *abandoned, struct abandoned_taker take
 
 void abandoned_claim_seen(const struct abandoned *abandoned, const cJSON *claim)
 {
+    leftovers_claim_seen(abandoned->leftovers, claim);
     if (abandoned->taker.sees_claim)
         abandoned->taker.sees_claim(abandoned->taker.context, claim);
 }
@@ -127,6 +130,7 @@ void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t
 
 void abandoned_gone(struct abandoned *abandoned, const cJSON *revision)
 {
+    leftovers_revision_gone(abandoned->leftovers, revision);
     struct kept_manifest *backup =
         find(abandoned, kube_object_namespace(revision), kube_object_name(revision));
     if (backup)
@@ -314,5 +318,6 @@ struct abandoned *abandoned_add(struct manager *manager, int64_t after_us)
     *abandoned =
         (struct abandoned){.manager = manager, .services = manager_services(manager), .after_us = after_us};
     manager_add(manager, &ops, abandoned);
+    abandoned->leftovers = leftovers_add(manager, after_us);
     return abandoned;
 }

@@ -50,7 +50,8 @@ char *earlier_sizes_add(const char *list, const char *name, const char *size)
 
 char *earlier_sizes_warning(const char *name, const char *size, const char *kept)
 {
-    return xasprintf("%s is an earlier size of %s, and a volume cannot shrink, so it keeps %s. Request that "
-                     "size in your next deployment",
-                     size, name, kept);
+    return quantity_restore_units(
+        xasprintf("%s is an earlier size of %s, and a volume cannot shrink, so it keeps %s. Request that "
+                  "size in your next deployment",
+                  size, name, kept));
 }

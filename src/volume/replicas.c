@@ -4,6 +4,7 @@
 #include "kube/fields.h"
 #include "kube/object.h"
 #include "volume/deploy/sizes.h"
+#include "volume/gitops.h"
 #include "volume/retention.h"
 
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
@@ -137,4 +138,9 @@ char *replicas_risk(const cJSON *set, const cJSON *manifest)
         "StatefulSet %s may be scaled outside its manifest, so a tool that deploys it during its "
         "recreation could delete pods%s",
         kube_object_name(set), retention_is_needed(set) ? " and their PVCs" : "");
+}
+
+bool replicas_are_automated(const cJSON *set)
+{
+    return gitops_is_argo_cd(set) || gitops_is_flux(set) || owners_of(set).has_autoscaler;
 }

@@ -13,3 +13,5 @@ bool replicas_include(const cJSON *set, int64_t ordinal);
 /* Describes that risk. NULL if the manifest provably has the live replicas. `set` needs its managedFields.
  * manifest may be NULL. */
 char *replicas_risk(const cJSON *set, const cJSON *manifest);
+/* Whether Argo CD, Flux or an autoscaler manages the StatefulSet. */
+bool replicas_are_automated(const cJSON *set);

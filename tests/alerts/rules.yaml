@@ -247,7 +247,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, name: db}
             exp_annotations:
-              summary: The volumes of StatefulSet shop/db do not have the size that was deployed.
+              summary: The volumes of StatefulSet shop/db do not have the size that was deployed, or it is stuck terminating.
               runbook: Run `neosetctl -n shop why statefulset/db`, then describe the PVC that it names.
   - interval: 1m
     input_series:

@@ -10,7 +10,6 @@
 #include "ctl/adopt/internal.h"
 #include "kube/fields.h"
 #include "kube/manifest.h"
-#include "kube/response.h"
 #include "neoset/controller/dry_runs.h"
 #include "neoset/model/bodies/body.h"
 #include "neoset/model/rules/admitted_template.h"
@@ -101,53 +100,6 @@ static int check_pods(const struct preview *preview, struct error **err)
     return 0;
 }
 
-/* --- the running pods ----------------------------------------------------------------------------------- */
-
-struct owner_change {
-    const cJSON *pod;
-    char *problem;
-};
-
-static void pod_updated(void *context, const struct kube_answer *response)
-{
-    struct owner_change *update = context;
-    CLEANUP_FREE char *words = kube_answer_words(response);
-    CLEANUP_JSON cJSON *before = admission_images(update->pod, update->pod);
-    CLEANUP_JSON cJSON *after = admission_images(update->pod, response->body);
-    if (response->outcome == KUBE_OK && !json_equal(before, after))
-        update->problem = xstrdup("admission would change its images, which restarts it");
-    else if (response->outcome == KUBE_REFUSED && (response->http == 422 || kube_is_admission_denial(words)))
-        update->problem = xasprintf("the API server would reject that: %.600s", words);
-}
-
-/* The garbage collector and then the controller change each pod's owner, and admission sees both as updates.
- * If it rejects one, the pods stay with a StatefulSet that is terminating and replaces none. */
-static int check_updates(const struct preview *preview, struct error **err)
-{
-    CLEANUP_JSON cJSON *nothing = json_new_object();
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, preview->sight->pods) {
-        const struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
-                                                    .method = "PATCH",
-                                                    .resource = KUBE_POD,
-                                                    .namespace = preview->set->namespace,
-                                                    .name = kube_object_name(pod),
-                                                    .content_type = KUBE_MERGE,
-                                                    .body = nothing};
-        struct owner_change update = {.pod = pod};
-        if (pod_is_member(preview->sight->set, pod))
-            ctl_admission_ask(&preview->adoption->session, &request, pod_updated, &update);
-        CLEANUP_FREE char *problem = update.problem;
-        if (problem)
-            return error_set(
-                err, ERROR_REFUSED,
-                "StatefulSet %s cannot become a NeoSet. That updates the owner of pod %s, and %s. "
-                "Correct the policy, or recreate the pods under it first",
-                preview->set->name, request.name, problem);
-    }
-    return 0;
-}
-
 /* --- the first deployment ------------------------------------------------------------------------------- */
 
 /* The StatefulSet's template as its clients sent it, or NULL if that is unknown. No field manager owns a
@@ -234,7 +186,7 @@ int adoption_try_pod(struct adoption *adoption, const struct sight *sight, struc
     json_set_str(json_get(neoset, "metadata"), "uid", kube_object_uid(sight->set));
     struct intern *pool = intern_make();
     const struct preview preview = {adoption, sight, cached_set_make(pool, neoset)};
-    r = check_updates(&preview, err);
+    r = adoption_try_orphans(adoption, sight, NULL, err);
     if (r == 0)
         r = check_pods(&preview, err);
     if (r == 0)

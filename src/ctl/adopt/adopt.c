@@ -240,6 +240,9 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
         *ret = adoption_wait(adoption, phrase);
         return 0;
     }
+    r = adoption_try_orphans(adoption, sight, ret, err);
+    if (r < 0 || *ret == TURN_WAIT)
+        return r;
     bool has_annotated = false;
     r = sight->neo ? 0 : check_revision(adoption, sight, sight->set, err);
     if (r == 0)
@@ -679,5 +682,6 @@ int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
     ctl_session_close(&adoption.session, "adopt", r == 0 ? "completed" : NULL, NULL);
     free(adoption.waits_for);
     json_delete(adoption.seen);
+    json_delete(adoption.passed_pods);
     return r == 0 ? ctl_server_check_interrupt(wanted->server, err) : r;
 }

@@ -9,6 +9,7 @@
 #include "volume/claim_protection.h"
 #include "volume/deploy/progress.h"
 #include "volume/deploy/sizes.h"
+#include "volume/gitops.h"
 
 enum { PROTECTIONS_MAX = 10 };
 
@@ -86,7 +87,7 @@ int adoption_protect_claims(struct adoption *adoption, const struct sight *sight
         return 0;
     if (r != -ERROR_FORBIDDEN && r != -ERROR_INVALID && r != -ERROR_REFUSED)
         return error_set(err, (enum error_code) - r, "%s", error_text(own));
-    if (migration_is_tracked_by_argo(sight->set))
+    if (gitops_is_argo_cd(sight->set))
         return error_set(
             err, ERROR_REFUSED,
             "Argo CD could delete the PVCs once StatefulSet %s is gone, and they cannot be annotated "
@@ -125,7 +126,7 @@ int adoption_check_declared_sizes(const struct adoption *adoption, const struct 
 
 static void add(struct plan_rows *rows, char *text)
 {
-    APPEND(rows->items, rows->count, (struct plan_row){"irreversible", text});
+    APPEND(rows->items, rows->count, (struct plan_row){"irreversible", quantity_restore_units(text)});
 }
 
 /* The storage request of a PVC or a claim template, or NULL. The caller frees it. */

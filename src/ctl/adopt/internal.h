@@ -29,6 +29,7 @@ struct adoption {
     int protections;       /* times that a PVC lacked its annotations */
     bool skips_protection; /* the user may not annotate the PVCs */
     int orphan_rounds;     /* times that a pod or revision lacked its annotations */
+    cJSON *passed_pods;    /* by uid: those that passed adoption_try_orphans() after the plan; or NULL */
     bool is_over;          /* the plan found nothing left to do */
     char *waits_for;       /* the last wait that was printed */
     cJSON *seen;           /* the pods before their owner was deleted: name to {uid, restarts} */
@@ -156,6 +157,10 @@ struct plan_rows {
 /* Appends a row for each effect of the adoption that --undo cannot reverse. Lists the PVCs. */
 void adoption_add_irreversible(const struct adoption *adoption, const struct sight *sight,
                                struct plan_rows *rows);
+/* Refuses if admission would not let the set's pods be orphaned. Sets *ret to TURN_WAIT if a dry run must be
+ * retried. The plan passes NULL, because each pod is checked again before the first write to one. */
+int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
+                         struct error **err);
 /* Annotates the pods and revisions of the set that is about to be deleted, or warns. *ret_any: read the
  * cluster again. */
 int adoption_protect_orphans(struct adoption *adoption, const struct sight *sight, bool *ret_any,

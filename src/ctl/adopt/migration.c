@@ -10,6 +10,7 @@
 #include "neoset/model/rules/defaults.h"
 #include "volume/backup.h"
 #include "volume/earlier.h"
+#include "volume/gitops.h"
 
 #define RETENTION "persistentVolumeClaimRetentionPolicy"
 enum { TEXT_MAX = 1 << 20, NAME_BYTES_MAX = 52, COLLISIONS_MAX = 20, REFUSALS_MAX = 200 };
@@ -172,22 +173,10 @@ void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
 
 static const char *const metadata_maps[] = {"labels", "annotations"};
 
-bool migration_is_tracked_by_argo(const cJSON *statefulset)
-{
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL)) {
-        const char *manager = json_str(entry, "manager");
-        if (manager && str_starts_with(manager, "argocd"))
-            return true;
-    }
-    return kube_object_label(statefulset, "argocd.argoproj.io/instance") ||
-           kube_object_annotation(statefulset, "argocd.argoproj.io/tracking-id");
-}
-
 static bool is_helm_release(const cJSON *statefulset)
 {
     return kube_object_annotation(statefulset, "meta.helm.sh/release-name") &&
-           !migration_is_tracked_by_argo(statefulset);
+           !gitops_is_argo_cd(statefulset);
 }
 
 /* Helm reads this from the live object, and Helm 3 writes nothing to one that is new to the release. */

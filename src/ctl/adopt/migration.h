@@ -24,8 +24,6 @@ char *migration_list_text(const struct migration_list *list);
 void migration_refuse(const cJSON *statefulset, struct migration_list *ret);
 /* Lists advice for the user. */
 void migration_notes(const cJSON *statefulset, struct migration_list *ret);
-/* Argo CD manages the StatefulSet, as far as its field managers, labels and annotations show. */
-bool migration_is_tracked_by_argo(const cJSON *statefulset);
 /* A paused NeoSet of the same name, annotated with the StatefulSet's uid. */
 cJSON *migration_neoset(const cJSON *statefulset);
 /* The uid in that annotation, or NULL. *ret_is_gone: the annotation says that the StatefulSet was deleted. */

@@ -1,11 +1,61 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Keeps Argo CD from pruning the pods and revisions while they have no owner (volume/claim_protection.h). */
+ * Checks that admission lets the pods be orphaned (volume/orphan_check.h). Keeps Argo CD from pruning the
+ * pods and revisions while they have no owner (volume/claim_protection.h). */
 #include "ctl/adopt/internal.h"
 
+#include "ctl/admission.h"
 #include "volume/claim_protection.h"
+#include "volume/orphan_check.h"
 
 enum { ROUNDS_MAX = 10 };
+
+struct pod_check {
+    const cJSON *owner, *pod;
+    enum orphan_verdict verdict;
+    char *words;
+};
+
+static void pod_checked(void *context, const struct kube_answer *response)
+{
+    struct pod_check *check = context;
+    check->verdict = orphan_check_verdict(check->owner, check->pod, response);
+    check->words = kube_answer_words(response);
+}
+
+int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
+                         struct error **err)
+{
+    struct pod_check check = {.owner = sight->set ?: sight->neo};
+    cJSON_ArrayForEach (check.pod, sight->pods) {
+        if (!orphan_check_is_due(check.owner, check.pod, adoption->passed_pods))
+            continue;
+        const struct unjournaled_request request = orphan_check_request(check.pod);
+        ctl_admission_ask(&adoption->session, &request, pod_checked, &check);
+        CLEANUP_FREE char *words = check.words;
+        if (check.verdict == ORPHAN_LATER) {
+            CLEANUP_FREE char *failure =
+                xasprintf("a dry run of updating pod %s has not passed yet: %s", request.name, words);
+            if (ret)
+                *ret = adoption_wait(adoption, STEAL(failure));
+            else
+                warnings_print(&adoption->wanted->server->warnings, failure);
+            return 0;
+        }
+        if (check.verdict != ORPHAN_PASSED) {
+            CLEANUP_FREE char *why = orphan_check_refusal(check.owner, check.pod, check.verdict, words);
+            return error_set(err, ERROR_REFUSED,
+                             sight->set ? "StatefulSet %s cannot become a NeoSet. %s"
+                                        : "NeoSet %s cannot become a StatefulSet. %s",
+                             adoption->wanted->name, why);
+        }
+        if (ret) {
+            adoption->passed_pods = adoption->passed_pods ?: json_new_object();
+            json_add_bool(adoption->passed_pods, kube_object_uid(check.pod), true);
+        }
+    }
+    return 0;
+}
 
 static void warn(const struct adoption *adoption, const char *why)
 {

@@ -231,6 +231,9 @@ static int let_go(struct adoption *adoption, const struct sight *sight, enum tur
         *ret = adoption_wait(adoption, phrase);
         return 0;
     }
+    r = adoption_try_orphans(adoption, sight, ret, err);
+    if (r < 0 || *ret == TURN_WAIT)
+        return r;
     CLEANUP_JSON cJSON *created = NULL;
     r = dry_run(adoption, sight, &created, err);
     if (r == 0)
@@ -371,7 +374,7 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
     if (r == 0 && whole)
         r = dry_run(adoption, &sight, &created, err);
     if (r == 0 && whole && !unfinished && !adoption->wanted->is_yaml)
-        r = cleanup_try_gate(adoption, &sight, err);
+        r = adoption_try_orphans(adoption, &sight, NULL, err) ?: cleanup_try_gate(adoption, &sight, err);
     if (r == 0 && adoption->wanted->is_yaml && (sight.neo || sight.kept)) {
         CLEANUP_JSON cJSON *statefulset = statefulset_of(&sight);
         json_remove(json_path(statefulset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED);

@@ -4,7 +4,7 @@
  * (deploy/docs/reference/gitops.md). The Application decides that, so the set itself does not show it. */
 #include "ctl/other_tools/internal.h"
 
-#include "ctl/adopt/migration.h"
+#include "volume/gitops.h"
 
 #define DEFAULT_NAMESPACE "argocd"
 
@@ -58,7 +58,7 @@ static bool is_on_by_default(struct other_tools *tools, const cJSON *application
 
 const cJSON *other_tools_application_that_misses_changes(struct other_tools *tools, const cJSON *set)
 {
-    const cJSON *all = tools->server && migration_is_tracked_by_argo(set) ? list_applications(tools) : NULL;
+    const cJSON *all = tools->server && gitops_is_argo_cd(set) ? list_applications(tools) : NULL;
     const cJSON *application = NULL;
     cJSON_ArrayForEach (application, all)
         if (deploys(application, set) && !has_option(application, "IncludeMutationWebhook=true") &&

@@ -108,8 +108,13 @@ static void print_plan(void *context, const struct volume_decision *decision)
         output->sheet = sheet_begin(run->out, run->look, plan_columns, ARRAY_SIZE(plan_columns));
     for (size_t i = 0; i < decision->claims.count; i++) {
         const struct volume_item *claim = &decision->claims.items[i];
-        struct sheet_cell cells[] = {cell_text(claim->name), cell_text(claim->class), cell_text(claim->from),
-                                     cell_text(claim->to)};
+        CLEANUP_FREE char *from = xstrdup_or_null(claim->from), *to = xstrdup(claim->to);
+        if (sheet_is_table(run->look)) {
+            quantity_restore_units(from);
+            quantity_restore_units(to);
+        }
+        struct sheet_cell cells[] = {cell_text(claim->name), cell_text(claim->class), cell_text(from),
+                                     cell_text(to)};
         sheet_row(output->sheet, cells);
     }
     if (sheet_is_table(run->look))

@@ -11,6 +11,7 @@
 #include "volume/deploy/progress.h"
 #include "volume/deploy/sizes.h"
 #include "volume/expansion.h"
+#include "volume/retention.h"
 
 enum { REPORT_BYTES_MAX = 1024 * 1024, CLAIMS_MAX = 8 };
 /* The controller repeats a Warning every 30 s while its cause lasts. */
@@ -24,6 +25,7 @@ struct report {
     enum sizes_state state;
     char *message, *next;
     bool is_unattended;
+    bool is_stuck;
     struct findings findings;
 };
 
@@ -67,17 +69,17 @@ static bool read_absent(struct report *report)
     return true;
 }
 
-/* The controller's current Warning about the sizes, or NULL. The caller frees it. */
-static char *read_warning(const struct report *report)
+/* The message of the StatefulSet's newest Event with this reason, or NULL. The caller frees it. */
+static char *read_event(const struct report *report, const char *reason, int64_t max_age_us)
 {
     struct ctl_server *server = report->what->server;
     CLEANUP_FREE char *path = kube_path(KUBE_EVENT, server->namespace, NULL, NULL);
     CLEANUP_FREE char *selector =
-        xasprintf("involvedObject.uid=%s,reason=VolumeGrowthFailed", kube_object_uid(report->set));
+        xasprintf("involvedObject.uid=%s,reason=%s", kube_object_uid(report->set), reason);
     kube_path_add_query(&path, "fieldSelector", selector);
     CLEANUP_JSON cJSON *events = NULL;
     (void)ctl_get(server, path, "Events", &events, NULL);
-    int64_t newest_us = kube_client_server_us(server->client) - WARNING_HOLDS_US;
+    int64_t newest_us = kube_client_server_us(server->client) - max_age_us;
     const char *message = NULL;
     const cJSON *event = NULL;
     cJSON_ArrayForEach (event, json_get(events, "items")) {
@@ -93,12 +95,12 @@ static char *read_warning(const struct report *report)
  * patch that is due now, since the user may just have deployed another size. */
 static void find_refusal(struct report *report, const struct sizes_progress *progress)
 {
-    CLEANUP_FREE char *warning = read_warning(report);
+    CLEANUP_FREE char *warning = read_event(report, "VolumeGrowthFailed", WARNING_HOLDS_US);
     const struct volume_items *claims = &progress->decision.claims;
     for (size_t i = 0; warning && report->state == SIZES_GROWING && i < claims->count; i++) {
         CLEANUP_FREE char *patch = xasprintf("PVC %s cannot be expanded from %s to %s", claims->items[i].name,
                                              claims->items[i].from, claims->items[i].to);
-        if (strstr(warning, patch)) {
+        if (strstr(warning, quantity_restore_units(patch))) {
             report->state = SIZES_REFUSED;
             str_replace(&report->message, warning);
             return;
@@ -119,12 +121,17 @@ static void find_sizes(struct report *report, const struct sizes_progress *progr
         &report->findings, "templates", "%s%s", *templates ? templates : "none",
         str_equal(templates, progress->goal) ? ""
         : progress->needs_recreation
-            ? "; unless it has --volumes-only, the controller recreates the StatefulSet with the "
+            ? "; unless it has --volumes-only or a dry run fails, the controller recreates the StatefulSet "
+              "with the "
               "declared sizes once its pods are Ready and it has been unchanged for --resize-quiet"
             : "; the claim templates keep these sizes, and each new PVC is expanded once it is Bound");
     CLEANUP_FREE char *advice = sizes_template_advice(report->what->server->namespace);
     if (progress->why_not_recreated)
         findings_add(&report->findings, "templates", "%s. %s", progress->why_not_recreated, advice);
+    CLEANUP_FREE char *refusal =
+        progress->needs_recreation ? read_event(report, "VolumeSizesNotApplied", INT64_MAX) : NULL;
+    if (refusal)
+        findings_add(&report->findings, "event", "%s", refusal);
     if (declared)
         findings_add(&report->findings, "declared", "%.200s%s%.128s%s", declared, by ? ", by " : "", by ?: "",
                      by && str_equal(templates, progress->goal)
@@ -157,6 +164,32 @@ static void find_larger_claims(struct report *report, const struct volume_input 
     }
     if (count > CLAIMS_MAX)
         findings_add(&report->findings, "PVCs", "... and %d more", count - CLAIMS_MAX);
+}
+
+static void find_retained_claims(struct report *report, const cJSON *claims)
+{
+    const cJSON *claim = NULL, *first = NULL;
+    int count = 0;
+    cJSON_ArrayForEach (claim, claims)
+        if (retention_holds(claim, report->what->name) && count++ == 0)
+            first = claim;
+    CLEANUP_FREE char *more = count > 1 ? xasprintf(" and %d more", count - 1) : NULL;
+    if (first)
+        findings_add(&report->findings, "PVCs",
+                     "a resize has made the Namespace an owner of %s%s. Such a PVC outlives a scale-down, "
+                     "and a copy of it is deleted "
+                     "with that Namespace. If no resize is running, remove the owner with `neosetctl resize "
+                     "converge -n %s -f MANIFEST`",
+                     kube_object_name(first), more ?: "", report->what->server->namespace);
+}
+
+static void take_terminating(struct report *report)
+{
+    report->state = SIZES_TERMINATING;
+    report->message = backup_terminating_text("StatefulSet", report->set);
+    report->is_stuck =
+        kube_client_server_us(report->what->server->client) - kube_object_deleting_us(report->set) >=
+        SIZES_STUCK_US;
 }
 
 static void find_controller(struct report *report)
@@ -212,7 +245,11 @@ static int read_progress(struct report *report, struct error **err)
         .live = report->set, .claims = claims, .others = sets, .pods = pods, .classes = classes};
     CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(&input, quotas, 0);
     input.desired = progress->desired;
-    take_progress(report, progress);
+    if (kube_object_is_deleting(report->set))
+        take_terminating(report);
+    else
+        take_progress(report, progress);
+    find_retained_claims(report, claims);
     find_larger_claims(report, &input);
     if (report->state == SIZES_DONE && progress->undeclared) {
         report->state = SIZES_NOT_DECLARED;
@@ -299,7 +336,7 @@ int ctl_statefulset_report(const struct ctl_follow *what, bool is_why, bool *ret
         ctl_add_why_rows(what->out, what->look, &report.findings, cause, report.next);
     else
         add_row(&report);
-    *ret_has_failed = sizes_state_has_failed(report.state);
+    *ret_has_failed = sizes_state_has_failed(report.state) || report.is_stuck;
     return 0;
 }
 
@@ -320,7 +357,7 @@ int ctl_statefulset_frame(const struct ctl_follow *what, struct ctl_frame *frame
         frame->unattended = xasprintf("no neoset-controller with --resize-statefulsets seems to resize "
                                       "StatefulSet %s; still watching. Check: %s",
                                       what->name, report.next);
-    if (sizes_state_has_failed(report.state))
+    if (sizes_state_has_failed(report.state) || report.is_stuck)
         frame->end = CTL_FAILED;
     else if (report.state == SIZES_DONE)
         frame->end = CTL_SETTLED;

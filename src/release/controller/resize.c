@@ -307,6 +307,9 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
         end_interrupted(pass, ref, live);
     if (!is_immutable || pass->scope != SCOPE_CONVERGE)
         return progress;
+    CLEANUP_FREE char *why = volumes_why_attributes(statefulset, live);
+    if (why)
+        return pass_because(pass, FAILED, "%s", why);
     if (resize_changes_sizes(statefulset, live))
         AWAIT(start_for(pass, statefulset, live));
     return pass_because(pass, FAILED,

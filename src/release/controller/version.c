@@ -322,6 +322,9 @@ static enum progress try_with_live_sizes(struct pass *pass, const struct release
     enum progress progress = pass_dry_run(pass, same->items[0], NULL, &is_immutable);
     if (!is_immutable)
         return progress == FAILED ? obstacles_explain(pass, same->items[0]) : progress;
+    CLEANUP_FREE char *why = volumes_why_attributes(object, live);
+    if (why)
+        return pass_because(pass, FAILED, "%s", why);
     CLEANUP_FREE char *fields = recreate_changed_fields(tree, live);
     return pass_because(pass, FAILED,
                         "It changes %s of StatefulSet %s, which is immutable. Restore the previous value in "

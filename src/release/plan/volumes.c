@@ -164,7 +164,20 @@ char *volumes_why_shrink(const struct release_object *claim, const cJSON *live)
         return NULL;
     const cJSON *least =
         growth_is_provided(growth_of(live, 0)) ? volume_request(live) : volume_capacity(live);
-    return xasprintf("PVC %s already has %s, and a volume cannot shrink. Request at least that in "
-                     "spec.chart.values.",
-                     claim->name, volume_size_text(least));
+    return quantity_restore_units(
+        xasprintf("PVC %s already has %s, and a volume cannot shrink. Request at least that in "
+                  "spec.chart.values.",
+                  claim->name, volume_size_text(least)));
+}
+
+char *volumes_why_attributes(const struct release_object *statefulset, const cJSON *live)
+{
+    CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
+    CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
+    volume_decide(&(struct volume_input){.desired = tree, .live = live}, &decision);
+    CLEANUP_FREE char *advice = volume_decision_attributes_advice(&decision);
+    return advice ? xasprintf("The volumeAttributesClassName of StatefulSet %s is immutable. Restore the "
+                              "previous value in spec.chart.values. %s.",
+                              statefulset->name, advice)
+                  : NULL;
 }

@@ -28,3 +28,5 @@ struct object_set *volumes_keep_templates(const struct release_object *statefuls
                                           char **ret_warning);
 /* NULL, unless the chart lowers our own request below the PVC's capacity. The caller frees the sentence. */
 char *volumes_why_shrink(const struct release_object *claim, const cJSON *live);
+/* NULL, unless the chart changes a claim template's VolumeAttributesClass. The caller frees the sentences. */
+char *volumes_why_attributes(const struct release_object *statefulset, const cJSON *live);

@@ -267,8 +267,10 @@ void choose_before(struct converge *converge)
     }
     if (refuses_declared(converge))
         return;
-    if (decision->recreate && converge->options.caller != CALLER_CONTROLLER)
+    if (decision->recreate && converge->options.caller != CALLER_CONTROLLER) {
         converge_warn(converge, CONVERGE_DELETE, recreation_warning(converge));
+        warn_of_no_retention(converge);
+    }
     lower_mistyped(converge);
     free(converge->account);
     converge->account = account_of(converge);

@@ -7,6 +7,7 @@
 #include "volume/converge/goal.h"
 #include "volume/decide/ownership.h"
 #include "volume/deploy/sizes.h"
+#include "volume/orphan_check.h"
 
 /* The delay before retrying when the API server is temporarily unavailable. */
 #define LATER_US (1 * US_PER_S)
@@ -27,14 +28,18 @@ static const struct {
             .successors = TO(CHECK_APPLY) | TO(CHECK_CREATE) | TO(CHECK_CLAIM) | TO(EXPAND) | TO(PROTECT) |
                           TO(UPDATE_BACKUP) | TO(RELEASE) | TO(RECREATE) | TO(RESTORE_TEMPLATE) |
                           TO(RESTORE_MANAGERS) | TO(CATCH_UP) | TO(DELETE_BACKUP) | TO(BLOCK_DELETE) |
-                          TO(CLEAN) | TO(PROTECT_POD) | TO(PROTECT_REVISION) | TO(RETAIN) | TO(END_RETENTION),
+                          TO(CLEAN) | TO(PROTECT_POD) | TO(PROTECT_REVISION) | TO(RETAIN) |
+                          TO(END_RETENTION) | TO(CHECK_POD),
     [CONVERGE_CHECK_APPLY].successors = TO(CHECK_CREATE),
     [CONVERGE_CHECK_CREATE].successors = TO(CHECK_DELETE),
     [CONVERGE_CHECK_DELETE].successors = TO(CHECK_RBAC) | TO(CHECK_SIZES) | TO(CHECK_CLAIM) | TO(EXPAND) |
                                          TO(CHECK_APPLY) | TO(CHECK_CREATE) | TO(BACK_UP),
     [CONVERGE_CHECK_RBAC].successors =
-        TO(CHECK_SIZES) | TO(CHECK_CLAIM) | TO(EXPAND) | TO(CHECK_APPLY) | TO(CHECK_CREATE),
-    [CONVERGE_CHECK_SIZES].successors = TO(CHECK_CLAIM) | TO(EXPAND) | TO(CHECK_APPLY) | TO(CHECK_CREATE),
+        TO(CHECK_SIZES) | TO(CHECK_POD) | TO(CHECK_CLAIM) | TO(EXPAND) | TO(CHECK_APPLY) | TO(CHECK_CREATE),
+    [CONVERGE_CHECK_SIZES].successors =
+        TO(CHECK_POD) | TO(CHECK_CLAIM) | TO(EXPAND) | TO(CHECK_APPLY) | TO(CHECK_CREATE),
+    [CONVERGE_CHECK_POD].successors = TO(CHECK_CLAIM) | TO(EXPAND) | TO(PROTECT_POD) | TO(PROTECT_REVISION) |
+                                      TO(RETAIN) | TO(CHECK_APPLY) | TO(CHECK_CREATE),
     [CONVERGE_CHECK_CLAIM].successors = TO(EXPAND),
     [CONVERGE_DELETE_BACKUP].successors = TO(CLEAN),
     [CONVERGE_BACK_UP].successors = TO(DELETE),
@@ -99,7 +104,7 @@ void converge_free(struct converge *converge)
                             converge->answered,  converge->pod_snapshot,   converge->body,
                             converge->raised,    converge->refused_claims, converge->own_claims,
                             converge->annotated, converge->applied_spec,   converge->safeguarded,
-                            converge->warnings};
+                            converge->warnings,  converge->passed_pods};
     for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
         json_delete(trees[i]);
     if (converge->is_decided)
@@ -290,7 +295,9 @@ void converge_choose(struct converge *converge)
     converge->is_finishing = backup && !backup_is_of(backup, snapshot->set);
     if (converge_mode_is_declared(converge->options.mode) && leaves_to_others(converge))
         return;
-    if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
+    if (converge->options.mode == CONVERGE_MODE_LEFTOVER) {
+        choose_leftover(converge);
+    } else if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
         choose_terminating(converge);
     } else if (!snapshot->set && !converge->is_discarding) {
         choose_deleted(converge);
@@ -395,7 +402,8 @@ static struct step_request *operation_request(const struct converge *converge, e
                                               enum kube_resource resource, const char *name)
 {
     struct step_request *request = step_request_make(kind, resource, converge->namespace, name);
-    request->operation_kind = xstrdup(CONVERGE_OPERATION);
+    request->operation_kind =
+        xstrdup(converge->options.mode == CONVERGE_MODE_LEFTOVER ? CONVERGE_CLEANUP : CONVERGE_OPERATION);
     request->operation_resource = KUBE_STATEFULSET;
     request->operation_namespace = xstrdup(converge->namespace);
     request->operation_name = xstrdup(converge->name);
@@ -620,6 +628,8 @@ void converge_take_response(struct converge *converge, const struct kube_answer 
 {
     if (converge->stage == CONVERGE_CHECK_CLAIM)
         take_claim_check(converge, answer);
+    else if (converge->stage == CONVERGE_CHECK_POD)
+        take_pod_check(converge, answer);
     else
         take_check(converge, answer, boot_us);
 }
@@ -647,6 +657,10 @@ void converge_next(struct converge *converge, struct converge_action *ret)
     case CONVERGE_CHECK_SIZES:
         ret->next = CONVERGE_NEXT_DRY_RUN;
         build_check(converge, &ret->ask);
+        return;
+    case CONVERGE_CHECK_POD:
+        ret->next = CONVERGE_NEXT_DRY_RUN;
+        ret->ask = orphan_check_request(converge->object);
         return;
     case CONVERGE_CHECK_CLAIM:
         ret->next = CONVERGE_NEXT_DRY_RUN;

@@ -7,7 +7,7 @@
  *
  *   READ -> backup, but no delete yet: BLOCK_DELETE -> READ -> DELETE_BACKUP -> READ
  *        -> not begun: CHECK_* -> EXPAND -> READ -> PROTECT -> READ ...
- *           pods settled -> PROTECT_POD, PROTECT_REVISION, RETAIN -> READ
+ *           pods settled -> CHECK_POD -> PROTECT_POD, PROTECT_REVISION, RETAIN -> READ
  *           -> CHECK_* -> BACK_UP -> DELETE -> READ
  *        -> terminating: (UPDATE_BACKUP) -> READ
  *        -> deleted: RELEASE, RECREATE -> READ; with an outdated backup: END or DELETE_BACKUP
@@ -28,6 +28,7 @@
     X(CHECK_DELETE, "checking that the delete would orphan the pods")                                        \
     X(CHECK_RBAC, "checking RBAC permissions")                                                               \
     X(CHECK_SIZES, "checking the field manager of volumeClaimTemplates")                                     \
+    X(CHECK_POD, "checking that admission lets the pods be orphaned")                                        \
     X(CHECK_CLAIM, "checking that each PVC can be expanded")                                                 \
     X(EXPAND, "expanding PVCs")                                                                              \
     X(PROTECT, "annotating PVCs so that Argo CD does not delete them")                                       \
@@ -58,6 +59,8 @@ const char *converge_stage_text(enum converge_stage stage);
 
 /* The operation kind in the journal. */
 #define CONVERGE_OPERATION "resize"
+/* That of CONVERGE_MODE_LEFTOVER, which must not supersede an open resize. */
+#define CONVERGE_CLEANUP "cleanup"
 
 struct converge;
 struct volume_decision;
@@ -84,6 +87,8 @@ enum converge_mode {
      * storage or pods, and with ERROR_CONFLICT if another client's resize is unfinished. */
     CONVERGE_MODE_DECLARED,
     CONVERGE_MODE_DECLARED_CLAIMS, /* the same, but write only PVCs */
+    /* Only remove the Namespace from the owners of PVCs. Ends with ERROR_CONFLICT if it remains on one. */
+    CONVERGE_MODE_LEFTOVER,
 };
 
 enum converge_caller {
@@ -104,6 +109,7 @@ struct converge_options {
     const char *field_manager; /* of the user's apply; NULL: the live volumeClaimTemplates' manager */
     bool is_forced;            /* the user's apply forces conflicts */
     enum converge_other_changes other_changes;
+    int64_t min_age_us; /* CONVERGE_MODE_LEFTOVER leaves a younger StatefulSet alone */
     /* For declared sizes. */
     const char *quiet_version; /* the sizes_version() that may be recreated, or NULL; borrowed, not copied */
     const char *open_from;     /* "from" of the open operation, or NULL; borrowed, not copied */

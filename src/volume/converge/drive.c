@@ -109,6 +109,12 @@ static void warn(const struct drive *drive, const char *warning)
                                                            .message = warning});
 }
 
+static void tell_warnings(const struct drive *drive)
+{
+    for (const char *warning = NULL; (warning = converge_next_warning(drive->converge)) != NULL;)
+        warn(drive, warning);
+}
+
 void drive_saw(struct drive *drive)
 {
     if (is_in_doubt(drive)) {
@@ -122,8 +128,7 @@ void drive_saw(struct drive *drive)
     if (!drive->converge)
         make_converge(drive);
     converge_take_snapshot(drive->converge, &drive->snapshot);
-    for (const char *warning = NULL; (warning = converge_next_warning(drive->converge)) != NULL;)
-        warn(drive, warning);
+    tell_warnings(drive);
     if (drive->options.warns && drive_loss(drive))
         drive->options.warns(drive->options.context, drive_loss(drive));
     take_turn(drive);
@@ -133,6 +138,7 @@ static void answered(void *context, const struct kube_answer *answer)
 {
     struct drive *drive = context;
     converge_take_response(drive->converge, answer, env_boot_us(drive->options.env));
+    tell_warnings(drive);
     take_turn(drive);
 }
 

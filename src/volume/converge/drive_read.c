@@ -59,7 +59,7 @@ static const cJSON *find_backup(const struct drive *drive)
 static bool may_delete(const struct converge_options *options)
 {
     return options->mode != CONVERGE_MODE_PLAN && options->mode != CONVERGE_MODE_CLAIMS &&
-           options->mode != CONVERGE_MODE_DECLARED_CLAIMS &&
+           options->mode != CONVERGE_MODE_DECLARED_CLAIMS && options->mode != CONVERGE_MODE_LEFTOVER &&
            (options->mode != CONVERGE_MODE_DECLARED || options->quiet_version);
 }
 
@@ -90,7 +90,8 @@ static bool is_wanted(const struct drive *drive, enum snapshot_part part)
     case SNAPSHOT_PODS:
         return !is_leaving(set);
     case SNAPSHOT_CLAIMS: /* an outdated backup may be discarded, which ends their retention */
-        return set ? !is_leaving(set) : drive->converge && converge_why_outdated(drive->converge);
+        return drive->options.converge.mode == CONVERGE_MODE_LEFTOVER ||
+               (set ? !is_leaving(set) : drive->converge && converge_why_outdated(drive->converge));
     case SNAPSHOT_NAMESPACE:
         return !drive->trees[part] && retention_is_needed(set) && may_delete(&drive->options.converge);
     case SNAPSHOT_OWNERS:

@@ -180,10 +180,13 @@ static bool asks_for_owners(const struct converge *converge)
     return converge->has_manifest && converge->field_manager && !converge->options.is_forced;
 }
 
-/* All dry runs have passed; a transient error before this point repeats them all. If no PVC needs expansion,
- * the pods are checked next, and that needs a snapshot newer than the dry runs. */
-static void fully_proven(struct converge *converge)
+/* The StatefulSet's dry runs have passed; a transient error before this point repeats them all. If no PVC
+ * needs expansion, the pods are checked next, and that needs a snapshot newer than the dry runs. */
+void finish_first_checks(struct converge *converge)
 {
+    if (converge->decision.recreate && choose_pod_check(converge))
+        return;
+    json_delete(STEAL(converge->passed_pods));
     converge->later = 0;
     str_replace(&converge->checked_uid, converge->check_uid);
     if (converge->decision.claims.count > 0)
@@ -200,7 +203,7 @@ static void go_on_proving(struct converge *converge)
     else if (asks_for_owners(converge))
         converge_go(converge, CONVERGE_CHECK_SIZES);
     else
-        fully_proven(converge);
+        finish_first_checks(converge);
 }
 
 /* Does not reset `later`. Each retry repeats the earlier dry runs, which pass again, so transient errors are
@@ -225,7 +228,7 @@ static void proven(struct converge *converge, const struct kube_answer *answer, 
         go_on_proving(converge);
         return;
     case CONVERGE_CHECK_SIZES:
-        fully_proven(converge);
+        finish_first_checks(converge);
         return;
     default:
         if (!converge->is_last_check)

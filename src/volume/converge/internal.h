@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Shared by the files of the resize state machine. converge.c dispatches, and before_delete.c and
- * after_delete.c choose the stages around the StatefulSet's delete. dry_run.c and permissions.c validate the
- * change. declared_sizes.c takes the sizes from the StatefulSet itself. claims.c expands PVCs, protect.c
- * annotates them, safeguards.c prepares for a deployment in the meantime, and pod_wait.c waits for the pods.
- * The caller frees returned strings that are not const. */
+ * after_delete.c choose the stages around the StatefulSet's delete. dry_run.c, pod_dry_run.c and
+ * permissions.c validate the change. declared_sizes.c takes the sizes from the StatefulSet itself. claims.c
+ * expands PVCs, protect.c annotates them, safeguards.c prepares for a deployment in the meantime, and
+ * pod_wait.c waits for the pods. The caller frees returned strings that are not const. */
 #pragma once
 
 #include "base/time_text.h"
@@ -54,7 +54,8 @@ struct converge {
     cJSON *applied_spec;     /* the spec after the user's apply, but with the live sizes; or NULL */
     bool omits_pod_template; /* the manifest does not suit server-side apply */
     char *check_uid, *check_version;
-    size_t right; /* index of the RBAC permission being checked */
+    size_t right;       /* index of the RBAC permission being checked */
+    cJSON *passed_pods; /* by uid: the pods whose dry run has passed in this round; or NULL */
     int dry_run_names, unreadable, later;
     int64_t server_ahead_us; /* the API server's clock minus the boot clock; 0: unknown */
 
@@ -164,6 +165,12 @@ char *converge_explanation(const struct converge *converge, const struct kube_an
 void begin_checks(struct converge *converge, bool is_last);
 void build_check(struct converge *converge, struct unjournaled_request *ret);
 void take_check(struct converge *converge, const struct kube_answer *answer, int64_t boot_us);
+void finish_first_checks(struct converge *converge);
+
+/* pod_dry_run.c */
+/* Returns false if every pod has passed. */
+bool choose_pod_check(struct converge *converge);
+void take_pod_check(struct converge *converge, const struct kube_answer *response);
 
 /* permissions.c */
 bool has_permissions_to_check(const struct converge *converge);
@@ -214,6 +221,9 @@ bool choose_safeguard(struct converge *converge);
 bool choose_end_of_retention(struct converge *converge);
 /* converge_end(), but a run that fails just before its backup first ends the retention. */
 void end_after_retention(struct converge *converge, enum error_code code, char *why);
+void choose_leftover(struct converge *converge);
+/* Warns if the PVCs will be without a second owner, although a scale-down would delete them. */
+void warn_of_no_retention(struct converge *converge);
 bool is_safeguard(enum converge_stage stage);
 struct step_request *safeguard_step(const struct converge *converge);
 /* rejection is NULL if the step was applied. */
@@ -223,6 +233,8 @@ void take_safeguard(struct converge *converge, const char *rejection);
 /* NULL if the pods are settled, else what to wait for. */
 char *converge_unsettled_phrase(const struct converge *converge, bool allows_unready);
 void choose_pod_wait(struct converge *converge);
+/* The pods are settled. Chooses the next stage on the way to the delete. */
+void choose_delete(struct converge *converge);
 
 /* after_delete.c */
 void choose_terminating(struct converge *converge);

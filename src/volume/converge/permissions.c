@@ -8,6 +8,7 @@
 #include "volume/converge/internal.h"
 
 #include "control/preconditions.h"
+#include "kube/response.h"
 
 #include <inttypes.h>
 
@@ -79,7 +80,8 @@ static bool is_by_webhook(const struct kube_answer *answer)
  * support dry runs, but the permission is then granted. */
 static bool is_about_the_pod(const struct kube_answer *answer)
 {
-    return answer->http == 400 || answer->http == 422 || is_by_webhook(answer);
+    return answer->http == 400 || answer->http == 422 || is_by_webhook(answer) ||
+           kube_is_admission_denial(answer->message);
 }
 
 enum check_verdict permission_check_result(const struct converge *converge, const struct kube_answer *answer)

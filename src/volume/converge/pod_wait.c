@@ -124,9 +124,9 @@ static void wait_for_rollout(struct converge *converge, const struct readiness *
 
 /* --- the wait --- */
 
-static void choose_delete(struct converge *converge)
+void choose_delete(struct converge *converge)
 {
-    if (!choose_safeguard(converge))
+    if (!choose_pod_check(converge) && !choose_safeguard(converge))
         begin_checks(converge, true);
 }
 
@@ -173,4 +173,7 @@ void choose_pod_wait(struct converge *converge)
         wait_for_rollout(converge, &pods, phrase);
     else
         wait_for_ready(converge, phrase);
+    /* An admission rule may be added during the wait. */
+    if (converge->stage == CONVERGE_READ)
+        json_delete(STEAL(converge->passed_pods));
 }

@@ -6,6 +6,7 @@
 #include "volume/converge/internal.h"
 
 #include "volume/claim_protection.h"
+#include "volume/replicas.h"
 #include "volume/retention.h"
 
 /* A webhook may undo every patch. */
@@ -17,7 +18,8 @@ enum { PATCHES_MAX = 3 };
 #define PRUNE_RISK "Argo CD could prune it during the resize"
 #define SCALE_RISK "a deployment with fewer replicas during the resize could delete PVCs"
 #define RETAINED_RISK                                                                                        \
-    "it keeps the Namespace as an owner, and outlives a scale-down until you or the next resize remove "     \
+    "it keeps the Namespace as an owner, and outlives a scale-down until the controller or a resize "        \
+    "removes "                                                                                               \
     "that ownerReference"
 
 static const struct safeguard {
@@ -98,13 +100,30 @@ static bool choose_in(struct converge *converge, enum converge_stage stage, cons
     return choose_from(converge, stage, cJSON_GetArrayItem(list, 0));
 }
 
+/* A killed command may have no controller to clean up after it, and a copy of a PVC with that owner is
+ * deleted with the original's Namespace. So a command adds it only where a deployment with too few replicas
+ * is likely. */
+static bool may_retain(const struct converge *converge)
+{
+    return converge->options.caller == CALLER_CONTROLLER || replicas_are_automated(converge->snapshot->set);
+}
+
+void warn_of_no_retention(struct converge *converge)
+{
+    if (retention_is_needed(converge->snapshot->set) && !may_retain(converge))
+        converge_warn(converge, CONVERGE_RETAIN,
+                      xasprintf("StatefulSet %s has whenScaled: Delete, so " SCALE_RISK
+                                ". Let nothing deploy it until the resize has ended",
+                                converge->name));
+}
+
 bool choose_safeguard(struct converge *converge)
 {
     const struct converge_snapshot *snapshot = converge->snapshot;
     if (choose_in(converge, CONVERGE_PROTECT_POD, snapshot->pods) ||
         choose_in(converge, CONVERGE_PROTECT_REVISION, snapshot->revisions))
         return true;
-    if (!retention_is_needed(snapshot->set))
+    if (!retention_is_needed(snapshot->set) || !may_retain(converge))
         return false;
     if (snapshot->namespace_uid)
         return choose_in(converge, CONVERGE_RETAIN, converge->own_claims);
@@ -136,6 +155,21 @@ bool choose_end_of_retention(struct converge *converge)
         warn(converge, CONVERGE_END_RETENTION, claim, "an unfinished scale-down would delete it");
     }
     return false;
+}
+
+void choose_leftover(struct converge *converge)
+{
+    const struct converge_snapshot *snapshot = converge->snapshot;
+    bool has_stood =
+        snapshot->set && !kube_object_is_deleting(snapshot->set) && !converge->backup &&
+        snapshot->wall_us - kube_object_created_us(snapshot->set) >= converge->options.min_age_us;
+    if (has_stood && choose_in(converge, CONVERGE_END_RETENTION, snapshot->claims))
+        return;
+    if (retention_holds_any(snapshot->claims, converge->name))
+        converge_end(converge, ERROR_CONFLICT, xstrdup("a PVC still has the Namespace as an owner"));
+    else
+        converge_end(converge, ERROR_NONE,
+                     xstrdup("an interrupted resize had left the Namespace as an owner of PVCs"));
 }
 
 void end_after_retention(struct converge *converge, enum error_code code, char *why)

@@ -114,6 +114,10 @@ char *volume_decision_words(const struct volume_decision *decision);
 char *volume_decision_skipped_text(const struct volume_decision *decision);
 /* The same for the PVCs that are smaller than an unchanged template, with the remedy. */
 char *volume_decision_lagging_text(const struct volume_decision *decision);
+/* What to do instead of a refused change of volumeAttributesClassName, or NULL. The caller frees it. */
+char *volume_decision_attributes_advice(const struct volume_decision *decision);
+/* The kubectl command that gives a PVC its planned size. The caller frees it. */
+char *volume_resize_command(const char *namespace, const struct volume_item *claim);
 /* For `-o json`: {namespace, name, outcome, reason, recreate, recoverable, grown, claims, refused, lagging,
  * terminating, skipped}. The caller frees it. */
 cJSON *volume_decision_json(const struct volume_decision *decision);

@@ -94,18 +94,22 @@ static void add_lagging(struct buf *text, const struct volume_items *lagging)
     add_items(text, lagging, ", ", false);
 }
 
+char *volume_resize_command(const char *namespace, const struct volume_item *claim)
+{
+    CLEANUP_FREE char *size = quantity_restore_units(xstrdup(claim->to));
+    return xasprintf(
+        "kubectl patch pvc %s -n %s -p '{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}'",
+        claim->name, namespace, size);
+}
+
 char *volume_decision_lagging_text(const struct volume_decision *decision)
 {
     if (decision->lagging.count == 0)
         return NULL;
-    const struct volume_item *first = &decision->lagging.items[0];
+    CLEANUP_FREE char *command = volume_resize_command(decision->namespace, &decision->lagging.items[0]);
     struct buf text = BUF_INIT(SIZE_MAX);
     add_lagging(&text, &decision->lagging);
-    buf_addf(&text,
-             "; expand %s `kubectl patch pvc %s -n %s -p "
-             "'{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}'`",
-             decision->lagging.count == 1 ? "it with" : "each as in", first->name, decision->namespace,
-             first->to);
+    buf_addf(&text, "; expand %s `%s`", decision->lagging.count == 1 ? "it with" : "each as in", command);
     return buf_take(&text);
 }
 
@@ -134,6 +138,20 @@ static void add_plan(struct buf *text, const struct volume_decision *decision)
         buf_addf(text, "; %s", skipped);
 }
 
+char *volume_decision_attributes_advice(const struct volume_decision *decision)
+{
+    for (size_t i = 0; i < decision->refused.count; i++) {
+        const struct volume_item *template = &decision->refused.items[i];
+        if (str_equal(template->field, "spec.volumeAttributesClassName"))
+            return xasprintf(
+                "To change the VolumeAttributesClass, leave the claim template as it was, and patch each "
+                "Bound PVC: "
+                "`kubectl patch pvc %s-%s-N -n %s -p '{\"spec\":{\"volumeAttributesClassName\":\"%s\"}}'`",
+                template->name, decision->name, decision->namespace, template->to ?: "CLASS");
+    }
+    return NULL;
+}
+
 static void add_refusal(struct buf *text, const struct volume_decision *decision)
 {
     buf_addf(text, "%s: ", volume_outcome_reason(decision->outcome));
@@ -141,6 +159,9 @@ static void add_refusal(struct buf *text, const struct volume_decision *decision
     if (decision->recoverable)
         buf_add_text(text, "; no volume has reached the smaller size yet: if an expansion failed, run "
                            "`neosetctl resize recover`");
+    CLEANUP_FREE char *advice = volume_decision_attributes_advice(decision);
+    if (advice)
+        buf_addf(text, ". %s", advice);
 }
 
 /* Names and values come from users, and a line break in one would split the message. */

@@ -31,6 +31,8 @@ struct sized_set {
     /* From the watch. */
     uint32_t list_number; /* 0: the StatefulSet is absent */
     bool is_ignored;
+    bool is_terminating;
+    bool is_orphaning;    /* it has the finalizer `orphan` */
     bool is_recreated;    /* it still has the annotation of the step that created it */
     int64_t new_until_us; /* boot time until which a new StatefulSet's PVCs are to be checked, or 0 */
     bool is_withdrawn;    /* the annotation was removed since the last run */
@@ -76,6 +78,8 @@ enum sizes_next {
 enum sizes_next sizes_report_run(struct sized_set *set, enum error_code code, const char *sentence);
 /* Journals a change of the declared sizes. Call it before `set` is updated from the object. */
 void sizes_record_deployment(struct sized_set *set, const cJSON *object, const char *cause);
+/* Warns if the run has waited too long for the end of its delete. */
+void sizes_report_wait(struct sized_set *set, const char *phrase);
 void sizes_end_problem(const struct sized_set *set);
 void sizes_report_retries(void *context, const char *error);
 void sizes_write_metrics(void *context, struct buf *text);

@@ -7,19 +7,24 @@
 #include "volume/decide/decide.h"
 #include "volume/survey.h"
 
-/* X(name, text, a user must act). The texts are reasons of a NeoSet's VolumesConverged. Only neosetctl
- * reports the last: a PVC is below its template, and the controller is not asked to expand it. */
+/* X(name, text, a user must act). The texts are reasons of a NeoSet's VolumesConverged, apart from
+ * Terminating, which describes the StatefulSet. Only neosetctl reports the last: a PVC is below its template,
+ * and the controller is not asked to expand it. */
 #define SIZES_STATES(X)                                                                                      \
     X(DONE, "AsLargeAsDeclared", false)                                                                      \
     X(GROWING, "Growing", false)                                                                             \
     X(RESIZING, "Resizing", false)                                                                           \
     X(NOT_BOUND, "ClaimNotBound", false)                                                                     \
+    X(TERMINATING, "Terminating", false)                                                                     \
     X(INFEASIBLE, "Infeasible", true)                                                                        \
     X(REFUSED, "Refused", true)                                                                              \
     X(NOT_EXPANDABLE, "NotExpandable", true)                                                                 \
     X(AMBIGUOUS, "ClaimAmbiguous", true)                                                                     \
     X(BAD_SIZE, "BadSize", true)                                                                             \
     X(NOT_DECLARED, "NotDeclared", true)
+
+/* A StatefulSet that is terminating for this long is stuck. */
+#define SIZES_STUCK_US (300 * US_PER_S)
 
 enum sizes_state {
 #define X(name, text, has_failed) SIZES_##name,

@@ -110,8 +110,10 @@ static bool has_room(void *context)
 /* A run that waits for a slow driver must not keep other StatefulSets from their first patch. */
 static bool note_wait(void *context, const char *phrase)
 {
-    if (phrase)
+    if (phrase) {
         make_room(context);
+        sizes_report_wait(context, phrase);
+    }
     return true;
 }
 
@@ -250,6 +252,8 @@ static void object_seen(void *context, const cJSON *object)
     str_replace(&set->cause, cause);
     set->list_number = reconciler->list_number;
     set->is_recreated = kube_object_annotation(object, STEP_ANNOTATION) != NULL;
+    set->is_terminating = kube_object_is_deleting(object);
+    set->is_orphaning = kube_object_has_finalizer(object, "orphan");
     set->is_ignored = kube_object_label(object, reconciler->options.ignored_label) != NULL;
     if (!str_equal(set->uid, kube_object_uid(object))) {
         str_replace(&set->uid, kube_object_uid(object));
@@ -272,7 +276,7 @@ static void take_absence(struct sized_set *set)
 {
     set->list_number = 0;
     set->new_until_us = 0;
-    set->is_withdrawn = false;
+    set->is_withdrawn = set->is_terminating = false;
     free(STEAL(set->sizes));
     free(STEAL(set->version));
     enqueue(set);

@@ -97,6 +97,16 @@ static void warn(struct sized_set *set, const char *sentence, bool may_withdraw)
     record(set, true, "VolumeGrowthFailed", set->problem);
 }
 
+void sizes_report_wait(struct sized_set *set, const char *phrase)
+{
+    int64_t waited_us = env_boot_us(set->reconciler->services->env) - set->changed_us;
+    if (!set->is_terminating || waited_us < SIZES_STUCK_US || str_equal(phrase, set->problem))
+        return;
+    set->state = SIZES_TERMINATING;
+    free(STEAL(set->problem));
+    warn(set, phrase, false);
+}
+
 static void set_state(struct sized_set *set, enum sizes_state state)
 {
     set->has_state = true;
@@ -199,12 +209,12 @@ static void report_claims(struct sized_set *set, const struct sizes_progress *pr
 
 /* The volumes have their size, so this is no failure of the expansion. */
 static void report_kept_templates(struct sized_set *set, const struct sizes_progress *progress,
-                                  const char *why)
+                                  const char *why, bool can_command_help)
 {
     CLEANUP_FREE char *advice = sizes_template_advice(set->namespace);
     CLEANUP_FREE char *note =
-        xasprintf("The volumeClaimTemplates keep their sizes, and new PVCs are expanded to %s later: %s. %s",
-                  progress->goal, why, advice);
+        xasprintf("The volumeClaimTemplates keep their sizes, and new PVCs are expanded to %s later: %s%s%s",
+                  progress->goal, why, can_command_help ? ". " : "", can_command_help ? advice : "");
     if (!str_equal(note, set->kept_note))
         record(set, false, "VolumeSizesNotApplied", note);
     str_replace(&set->kept_note, note);
@@ -229,9 +239,9 @@ static void report_lowered(struct sized_set *set, const struct sizes_progress *p
 }
 
 static enum sizes_next report_refused_recreation(struct sized_set *set, const struct sizes_progress *progress,
-                                                 const char *sentence)
+                                                 enum error_code code, const char *sentence)
 {
-    report_kept_templates(set, progress, sentence);
+    report_kept_templates(set, progress, sentence, code != ERROR_REFUSED);
     if (set->state != SIZES_DONE)
         return SIZES_NEXT_POLL;
     end_operation_for(set, progress, "completed", NULL);
@@ -258,10 +268,10 @@ static enum sizes_next report_progress(struct sized_set *set, const struct sizes
         return SIZES_NEXT_POLL;
     }
     if (progress->is_provided && progress->why_not_recreated)
-        report_kept_templates(set, progress, progress->why_not_recreated);
+        report_kept_templates(set, progress, progress->why_not_recreated, true);
     report_claims(set, progress);
     if (code == ERROR_FORBIDDEN || code == ERROR_REFUSED || code == ERROR_INVALID)
-        return report_refused_recreation(set, progress, sentence);
+        return report_refused_recreation(set, progress, code, sentence);
     if (code != ERROR_NONE && !set->problem)
         warn(set, sentence, false);
     if (progress->state != SIZES_DONE || (progress->needs_recreation && set->quiet_version))
@@ -313,8 +323,12 @@ void sizes_write_metrics(void *context, struct buf *text)
     if (!manager_may_reconcile(reconciler->manager))
         return;
     /* Kubernetes allows no character in these names that would need escaping. */
-    for (const struct sized_set *set = reconciler->sets; set; set = set->hh.next)
-        if (set->has_state)
+    for (const struct sized_set *set = reconciler->sets; set; set = set->hh.next) {
+        /* It replaces no pod, whichever client has deleted it. */
+        bool is_terminating = set->is_terminating && (set->is_orphaning || set->has_backup);
+        if (set->has_state || is_terminating)
             buf_addf(text, "neoset_statefulset_volume_state{namespace=\"%s\",name=\"%s\",state=\"%s\"} 1\n",
-                     set->namespace, set->name, sizes_state_text(set->state));
+                     set->namespace, set->name,
+                     sizes_state_text(is_terminating ? SIZES_TERMINATING : set->state));
+    }
 }

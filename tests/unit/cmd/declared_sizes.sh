@@ -88,5 +88,13 @@ kubectl delete sts/db --cascade=orphan >/dev/null
 deploy 200Gi
 says 3 'NotDeclared: data-db-0 requests 3Gi.*annotate --overwrite sts/db -n default apps.neo.io/volume-sizes=data=200Gi' why sts/db
 
+kubectl annotate pvc/data-db-1 apps.neo.io/retained-for-resize=db >/dev/null
+says 3 'Namespace an owner of data-db-1\..*resize converge' status sts/db
+says 0 'data-db-1 no longer has the Namespace' resize converge -f "$scratch/200Gi.yaml"
+
+kubectl patch sts/late --type merge -p '{"metadata": {"finalizers": ["example.com/hold"]}}' >/dev/null
+kubectl delete sts/late --cascade=orphan --wait=false >/dev/null
+says 0 'Terminating: .*example.com/hold' why sts/late
+
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

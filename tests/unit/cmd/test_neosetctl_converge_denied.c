@@ -135,7 +135,8 @@ static void cancelling_before_the_backup_ends_the_retention_of_pvcs(void **state
 {
     struct stage *stage = *state;
     stage_write(stage, "PATCH", SETS "/db",
-                "{'spec':{'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Delete'}}}");
+                "{'metadata':{'labels':{'argocd.argoproj.io/instance':'shop'}},"
+                "'spec':{'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Delete'}}}");
     wait_for_old_pods();
     expect_resize_timeout(stage, "converge --as unlucky", "PVC data-db-0 has the Namespace", "to resume");
     assert_true(first_pvc_has_owner(stage));

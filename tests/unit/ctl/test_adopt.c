@@ -105,6 +105,11 @@ static void a_refusal_writes_nothing(void **state)
         {"from dry orphan*: respond metadata: {uid: other};" ADOPT, REFUSED, "", "would not be orphaned"},
         {"home damaged;" ADOPT, ERROR_UNSUPPORTED, "", "your journal cannot be used"},
         /* The prompt may have waited for hours. */
+        {"at " CONFIRMED " > dry patch pod/db-0: reject 422;" ADOPT, REFUSED, "", "owner of pod db-0"},
+        {"from dry patch pod/db-0: reject 504;" ADOPT BRIEFLY, TIMED_OUT, "", "has not passed yet"},
+        {"patch sts metadata: {annotations: {apps.neo.io/ignore-pod-denial: 'true'}};"
+         "from dry patch pod/db-0: reject 403 x denied the request;" ADOPT,
+         DONE, ALL, ADOPTED},
         {"at " CONFIRMED ": " HOLD("sts") ";" ADOPT, REFUSED, "", "finalizers"},
         {"at " CONFIRMED ": delete sts;" ADOPT, ERROR_NOT_FOUND, "", "no StatefulSet db"},
         {"at " CONFIRMED ": delete sts & " CREATE_NEOSET DB_SPEC ";" ADOPT, ERROR_NOT_FOUND, "",

@@ -296,6 +296,11 @@ SCENARIO(other_immutable_changes_of_a_statefulset_are_refused)
     assert_contains(message_of("Available"), "shrink");
     chart_reset("9.9.1");
     await_status("phase", "Running");
+    chart_replace("9.9.1", "accessModes:", "volumeAttributesClassName: gold\n        accessModes:");
+    await_status("phase", "Failed");
+    assert_contains(message_of("Available"), "kubectl patch pvc repo-data-gitlab-gitaly-N");
+    chart_reset("9.9.1");
+    await_status("phase", "Running");
     chart_replace("9.9.1", "serviceName: gitlab-gitaly", "serviceName: other");
     await_status("phase", "Failed");
     assert_contains(message_of("Available"), "immutable field of StatefulSet gitlab-gitaly");

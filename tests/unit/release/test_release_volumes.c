@@ -363,6 +363,18 @@ SCENARIO(a_volume_that_has_the_new_size_is_left_alone)
     assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "5Gi");
 }
 
+SCENARIO(a_rule_that_rejects_pod_updates_fails_the_apply)
+{
+    run_volumes();
+    install("9.9.1");
+    const char *uid = uid_of(GITALY);
+    fault(cluster.scene, "422,verb=patch,resource=pods,dry=1,times=0");
+    set_size("1Gi", "2Gi");
+    assert_string_equal(status_of("phase"), "Failed");
+    assert_contains(message_of("Available"), "updates the owner of pod gitlab-gitaly-0");
+    assert_string_equal(uid_of(GITALY), uid);
+}
+
 SCENARIO(a_larger_size_waits_until_the_pvc_is_bound)
 {
     chart_add("9.9.1", "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: objects}, spec: "
@@ -739,6 +751,7 @@ int main(int argc, char **argv)
         release_test(a_write_of_a_resize_that_keeps_getting_a_5xx_is_shown),
         release_test(a_failed_list_of_pvcs_does_not_end_an_expansion),
         release_test(larger_pvcs_are_left_alone_also_by_an_upgrade),
+        release_test(a_rule_that_rejects_pod_updates_fails_the_apply),
         release_test(a_larger_size_waits_until_the_pvc_is_bound),
         release_test(a_return_to_earlier_sizes_keeps_the_volumes),
         release_test(a_return_while_the_statefulset_is_absent_fails_no_resize),

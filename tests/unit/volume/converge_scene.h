@@ -60,6 +60,7 @@ struct scene {
     const char *namespace_uid;
     int64_t boot_us;
     int64_t wall_off_us; /* of our wall clock, to the server's */
+    bool has_pod_rule;   /* otherwise next() admits each dry run of a pod */
     int kept_count;      /* so far */
 };
 
@@ -196,11 +197,15 @@ static inline void begin_desired(struct scene *scene)
     begin(scene, (struct converge_options){.desired = scene->desired});
 }
 
+static inline void agree(struct scene *scene);
+
 static inline void next(struct scene *scene)
 {
     if (scene->turn.step)
         step_request_free(scene->turn.step);
     converge_next(scene->converge, &scene->turn);
+    if (scene->turn.stage == CONVERGE_CHECK_POD && !scene->has_pod_rule)
+        agree(scene);
 }
 
 static inline void look(struct scene *scene)

@@ -23,6 +23,9 @@ struct resize_row {
     bool cannot_get_namespace;
     const char *after, *then;      /* after this action, another client makes these changes */
     const char *rejected, *undone; /* the API server rejects this action, or a webhook undoes it */
+    /* The status and body of the response to the dry runs of db-1, after so many that pass. */
+    int pod_status, pod_passes;
+    const char *pod_response;
 
     const char *actions; /* "check" is the StatefulSet's dry runs, "try" a PVC's, and "wait" has no end */
     enum error_code code;
@@ -36,6 +39,7 @@ struct resize_run {
     struct scene *scene;
     struct buf actions;
     int64_t waited_us;
+    int pod_checks;
     bool is_change_due;
 };
 
@@ -56,7 +60,9 @@ static inline void change_cluster(struct scene *scene, const char *changes)
     CLEANUP_JSON cJSON *patches = row_parse(text);
     const cJSON *patch = NULL;
     cJSON_ArrayForEach (patch, patches) {
-        if (str_equal(patch->string, "set"))
+        if (str_equal(patch->string, "set") && cJSON_IsNull(patch))
+            set_goes(scene);
+        else if (str_equal(patch->string, "set"))
             merge(scene->set, patch);
         else if (str_equal(patch->string, "manifest") && cJSON_IsNull(patch))
             json_delete(STEAL(scene->desired));
@@ -101,6 +107,13 @@ static inline void run_read(struct resize_run *run)
 static inline void run_dry_run(struct resize_run *run)
 {
     struct scene *scene = run->scene;
+    if (scene->turn.stage == CONVERGE_CHECK_POD && str_equal(scene->turn.ask.name, "db-1") &&
+        run->pod_checks++ >= run->row->pod_passes) {
+        CLEANUP_JSON cJSON *body = row_parse(run->row->pod_response);
+        CLEANUP_FREE char *text = json_print(body);
+        answer(scene, run->row->pod_status, text);
+        return;
+    }
     CLEANUP_FREE char *action = NULL;
     if (scene->turn.stage == CONVERGE_CHECK_DELETE)
         action = xstrdup("check");
@@ -200,6 +213,7 @@ static inline void run_resize(const struct resize_row *row)
     struct scene *scene = state;
     struct resize_run run = {.row = row, .scene = scene, .actions = BUF_INIT(1 << 20)};
     scene->quotas = json_new_array();
+    scene->has_pod_rule = row->pod_status != 0;
     scene->service = row->service;
     scene->namespace_uid = row->cannot_get_namespace ? NULL : "n1";
     change_cluster(

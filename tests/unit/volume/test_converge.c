@@ -158,6 +158,7 @@ static void a_pod_that_takes_no_dry_run_is_no_missing_permission(void **state)
     } table[] = {
         {400, "BadRequest", "admission webhook \"x\" does not support dry run"},
         {422, "Invalid", "no"},
+        {403, "Forbidden", "ValidatingAdmissionPolicy 'x' with binding 'x' denied request: no root"},
         {403, "Forbidden", "admission webhook \"validation.gatekeeper.sh\" denied the request: [x] no root"},
     };
     struct scene *scene = *state;

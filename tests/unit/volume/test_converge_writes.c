@@ -3,6 +3,7 @@
  * The exact writes of a resize in the situations of deploy/docs/reference/volumes.md. */
 #include "resize_table.h"
 
+#include "volume/orphan_check.h"
 #include "volume/retention.h"
 
 /* --- the cluster --- */
@@ -66,6 +67,11 @@ TABLE(only_a_larger_size_is_written)
          .says = "*to data=2Gi, PVC expansion requested, recreated" SAME_PODS},
         {"the same", MANIFEST("1024Mi"), .says = "StatefulSet db: nothing to converge"},
         {"smaller", MANIFEST("500Mi"), REFUSES("*")},
+        {"another VolumeAttributesClass",
+         "manifest: {spec: {volumeClaimTemplates: [{metadata: {name: data}, spec: "
+         "{volumeAttributesClassName: gold, resources: {requests: {storage: 1Gi}}}}]}}",
+         REFUSES("*leave the claim template*kubectl patch pvc data-db-N -n prod*gold*")},
+        {"a fractional size", NO_MANIFEST SET(TEMPLATE("1181116006400m")), .says = "*kubectl patch*1.1Gi*"},
         {"invalid", MANIFEST("big"), .code = ERROR_INVALID},
         {"a PVC is Pending", PVC(1, "status: {phase: Pending}"), FAILS("*data-db-1*")},
         {"one PVC has it", PVC(0, HAS("3Gi")), .actions = EXPAND_ONE(1) RECREATE,
@@ -257,7 +263,48 @@ TABLE(the_delete_waits_for_the_annotations_against_argo_cd)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
-#define WHEN_SCALED "spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}},"
+#define REJECTS(status, message)                                                                             \
+    .pod_status = (status),                                                                                  \
+    .pod_response = "{kind: Status, status: Failure, code: " #status ", message: '" message "'}"
+#define DENIES(status) REJECTS(status, "admission webhook \"x\" denied the request: hunter2")
+#define REWRITES(list, version)                                                                              \
+    .pod_status = 200,                                                                                       \
+    .pod_response = "{metadata: {resourceVersion: '" version "'}, spec: {" list ": [{image: mirror/db}]}}"
+#define OVERRIDDEN SET(ANNOTATED(ORPHAN_CHECK_OVERRIDE ": 'true'"))
+#define RETRIED "check; wait 1s; check; wait 1s; check; wait 1s; check; wait 1s; check; "
+
+TABLE(no_pod_is_written_or_orphaned_if_admission_would_reject_or_restart_one)
+{
+    static const struct resize_row rows[] = {
+        {"invalid", OVERRIDDEN, REJECTS(422, "no"), .actions = "check; ",
+         REFUSES("*owner of pod db-1*kubectl patch pvc data-db-0 -n prod*2Gi*")},
+        {"a plan", MODE(PLAN), REJECTS(422, "no"), .actions = "check; ", REFUSES("*")},
+        {"an image", OVERRIDDEN, REWRITES("containers", "3"), .actions = "check; ", REFUSES("*restarts it*")},
+        {"a sidecar's image", REWRITES("initContainers", "3"), .actions = "check; ",
+         REFUSES("*restarts it*")},
+        {"already rewritten", POD(1, "spec: {containers: [{image: mirror/db}]}"), REWRITES("containers", "3"),
+         .actions = EXPAND RECREATE},
+        {"changed since the list", REWRITES("containers", "4"), .actions = RETRIED, FAILS("*repeatedly*")},
+        {"denied", DENIES(400), .actions = "check; ",
+         REFUSES("*webhook x. Correct*kubectl annotate sts/db -n prod*")},
+        {"overridden", OVERRIDDEN, DENIES(422), .actions = EXPAND RECREATE},
+        {"no permission", REJECTS(403, "no"), .actions = EXPAND RECREATE},
+        {"no dry runs", REJECTS(400, "no"), .actions = EXPAND RECREATE},
+        {"a timeout", REJECTS(504, "no"), .actions = RETRIED, .code = ERROR_TIMED_OUT},
+        {"a rule that is added meanwhile", POD(0, UNANNOTATED), DENIES(403), .pod_passes = 1,
+         .actions = EXPAND, REFUSES("*The PVCs need no change*")},
+        {"one that is added after the delete", DENIES(403), .pod_passes = 2, .actions = EXPAND RECREATE},
+        {"no recreation", NO_MANIFEST SET(TEMPLATE("2Gi")), MODE(CLAIMS), DENIES(403), .actions = EXPAND},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define DELETES_PVCS "spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}},"
+#define LABELLED(key) "metadata: {labels: {" key ": shop}},"
+#define WHEN_SCALED DELETES_PVCS LABELLED("argocd.argoproj.io/instance")
+#define AUTOSCALED                                                                                           \
+    "metadata: {managedFields: [{manager: hpa, subresource: scale, fieldsV1: {'f:spec': {'f:replicas': "     \
+    "{}}}}]},"
 #define RETAINED_FOR(set, owners)                                                                            \
     "metadata: {annotations: {" RETENTION_ANNOTATION ": " set                                                \
     "}, ownerReferences: [{kind: Namespace, uid: n1}, " owners "]},"
@@ -269,6 +316,12 @@ TABLE(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them)
 {
     static const struct resize_row rows[] = {
         {"whenScaled: Delete", SET(WHEN_SCALED), .actions = EXPAND RETAIN REPLACE RELEASE DROP_BACKUP},
+        {"Flux", SET(DELETES_PVCS LABELLED("helm.toolkit.fluxcd.io/name")),
+         .actions = EXPAND RETAIN REPLACE RELEASE DROP_BACKUP},
+        {"an autoscaler", SET(DELETES_PVCS AUTOSCALED), .actions = EXPAND RETAIN REPLACE RELEASE DROP_BACKUP,
+         .warns = "*suspend Argo CD*"},
+        {"a pipeline", SET(DELETES_PVCS), .actions = EXPAND RECREATE, .warns = "*Let nothing deploy it*"},
+        {"its plan", SET(DELETES_PVCS), MODE(PLAN), .actions = TRY, .warns = "*Let nothing deploy it*"},
         {"another workload's PVC", SET(WHEN_SCALED) PVC(1, "metadata: {labels: null}"),
          .actions = EXPAND_ONE(0) "retain data-db-0; " REPLACE "release data-db-0; " DROP_BACKUP},
         {"a terminating PVC", SET(WHEN_SCALED) PVC(0, "metadata: {deletionTimestamp: '" OLD "'}"),
@@ -324,6 +377,26 @@ TABLE(the_next_run_cleans_up_after_an_interrupted_one)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
+#define LEFT NO_MANIFEST BOTH_PVCS(RETAINED)
+#define STAYS MODE(LEFTOVER), .code = ERROR_CONFLICT
+
+TABLE(a_leftover_owner_is_removed_only_while_nothing_needs_it)
+{
+    static const struct resize_row rows[] = {
+        {"left", LEFT MARKED, MODE(LEFTOVER), .actions = RELEASE},
+        {"a new set", LEFT SET(JUST_CREATED), .options.min_age_us = 120 * US_PER_S, STAYS},
+        {"a terminating set", LEFT SET("metadata: {deletionTimestamp: '" OLD "'}"), STAYS},
+        {"a backup",
+         LEFT "backup: {metadata: {labels: {" BACKUP_LABEL
+              ": u0}}, data: {kind: StatefulSet, metadata: {name: db}, spec: {}}}",
+         STAYS},
+        {"a scale-down", LEFT SET("spec: {replicas: 1}"), .actions = "release data-db-0; ", STAYS},
+        {"no set", LEFT, .after = "release data-db-1", .then = "set: null," PVC(0, RETAINED),
+         .actions = RELEASE, STAYS},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
 #define FOR_SIZES(set) ANNOTATED(RETENTION_ANNOTATION ": " set ", " BACKUP_FOR_SIZES ": data=2Gi")
 
 TABLE(the_controller_ends_only_a_retention_for_declared_sizes)
@@ -336,12 +409,13 @@ TABLE(the_controller_ends_only_a_retention_for_declared_sizes)
         {"beside another set's", NO_MANIFEST PVC(0, RETAINED) PVC(x, FOR_SIZES("mq")), MODE(DECLARED)},
         {"beside a stalled scale-down", NO_MANIFEST PVC(0, RETAINED) PVC(2, FOR_SIZES("db")) POD(2, ""),
          MODE(DECLARED)},
-        {"its own", NO_MANIFEST SET(DECLARES("2Gi") WHEN_SCALED) BOTH_PVCS(HAS("2Gi")), MODE(DECLARED),
+        {"its own", NO_MANIFEST SET(DECLARES("2Gi") DELETES_PVCS) BOTH_PVCS(HAS("2Gi")), MODE(DECLARED),
+         CONTROLLER,
          .actions = "check; retain data-db-0 for data=2Gi; retain data-db-1 for data=2Gi; " REPLACE RELEASE
              DROP_BACKUP},
         {"a command's, after its own recreation",
-         NO_MANIFEST SET(DECLARES("2Gi") WHEN_SCALED) BOTH_PVCS(HAS("2Gi") RETAINED), MODE(DECLARED),
-         .actions = "check; " REPLACE RELEASE DROP_BACKUP},
+         NO_MANIFEST SET(DECLARES("2Gi") DELETES_PVCS) BOTH_PVCS(HAS("2Gi") RETAINED), MODE(DECLARED),
+         CONTROLLER, .actions = "check; " REPLACE RELEASE DROP_BACKUP},
     };
     run_resizes(rows, ARRAY_SIZE(rows));
 }
@@ -379,6 +453,8 @@ int main(void)
         cmocka_unit_test(the_delete_waits_for_settled_pods),
         cmocka_unit_test(a_user_is_warned_of_clients_that_may_create_the_statefulset),
         cmocka_unit_test(the_delete_waits_for_the_annotations_against_argo_cd),
+        cmocka_unit_test(no_pod_is_written_or_orphaned_if_admission_would_reject_or_restart_one),
+        cmocka_unit_test(a_leftover_owner_is_removed_only_while_nothing_needs_it),
         cmocka_unit_test(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them),
         cmocka_unit_test(the_next_run_cleans_up_after_an_interrupted_one),
         cmocka_unit_test(the_controller_ends_only_a_retention_for_declared_sizes),

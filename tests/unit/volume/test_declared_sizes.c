@@ -847,6 +847,51 @@ SCENARIO(garbled_marks_of_a_retention_expand_nothing)
     }
 }
 
+SCENARIO(an_owner_that_a_command_has_left_is_removed_later)
+{
+    for (int i = 0; i < 2; i++)
+        edit(TEXT(CLAIM "%d", i),
+             TEXT("metadata: {annotations: {" RETENTION_ANNOTATION
+                  ": db}, ownerReferences: [{apiVersion: v1, kind: Namespace, name: default, uid: %s}]}",
+                  uid_of(V1)));
+    assert_no_writes_for(110);
+    edit(CLAIM "0", "metadata: {labels: {unrelated: change}}");
+    fault(cluster.scene, "500,verb=patch,resource=persistentvolumeclaims,times=1");
+    run_for(60);
+    assert_false(is_retained(0) || is_retained(1));
+    assert_string_equal(history(), "cleanup completed");
+    assert_null(strstr(events(), "Warning"));
+    assert_history_agrees(cluster.scene);
+    assert_no_writes_for(600);
+}
+
+SCENARIO(a_rule_that_rejects_pod_updates_keeps_the_template)
+{
+    fault(cluster.scene, "422,verb=patch,resource=pods,dry=1,times=0");
+    deploy("data=2Gi");
+    run_for(120);
+    assert_resized("2Gi 2Gi / 1Gi");
+    assert_contains(events(), "updates the owner of pod db-0");
+    assert_null(strstr(events(), "resize converge"));
+    assert_string_equal(history(), "resize completed");
+    assert_no_writes_for(600);
+}
+
+SCENARIO(a_statefulset_that_stays_terminating_is_reported)
+{
+    edit(SET, "metadata: {finalizers: [example.com/hold]}");
+    deploy("data=2Gi");
+    run_for(60);
+    assert_true(has_state("Terminating"));
+    assert_null(strstr(events(), "Warning"));
+    run_for(290);
+    assert_contains(events(), "is terminating (finalizers: example.com/hold)");
+    edit(SET, "metadata: {finalizers: null}");
+    run_for(60);
+    assert_resized("2Gi 2Gi / 2Gi");
+    assert_true(has_state("AsLargeAsDeclared"));
+}
+
 SCENARIO(a_rejected_backup_ends_the_retention)
 {
     delete_pvcs_when_scaled();
@@ -977,6 +1022,9 @@ int main(void)
         sizes_test(also_for_a_leader_with_another_journal),
         sizes_test(even_if_that_leader_never_saw_the_size),
         sizes_test(garbled_marks_of_a_retention_expand_nothing),
+        sizes_test(an_owner_that_a_command_has_left_is_removed_later),
+        sizes_test(a_rule_that_rejects_pod_updates_keeps_the_template),
+        sizes_test(a_statefulset_that_stays_terminating_is_reported),
         sizes_test(a_rejected_backup_ends_the_retention),
         sizes_test(a_role_without_the_safeguards_resizes_with_warnings),
         sizes_test(losing_all_pods_and_a_pvc_is_a_warning),

@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Whether a GitOps tool deploys an object, judging by its field managers, labels and annotations. */
+#pragma once
+
+#include "base/json.h"
+
+bool gitops_is_argo_cd(const cJSON *object);
+bool gitops_is_flux(const cJSON *object);

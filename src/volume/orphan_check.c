@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "volume/orphan_check.h"
+
+#include "control/step.h"
+#include "kube/object.h"
+#include "kube/response.h"
+
+bool orphan_check_is_due(const cJSON *set, const cJSON *pod, const cJSON *passed)
+{
+    return kube_object_is_owned_by(pod, kube_object_uid(set)) && !kube_object_is_deleting(pod) &&
+           kube_object_uid(pod) && !json_get(passed, kube_object_uid(pod));
+}
+
+struct unjournaled_request orphan_check_request(const cJSON *pod)
+{
+    static const cJSON nothing = {.type = cJSON_Object};
+    return (struct unjournaled_request){.kind = UNJOURNALED_DRY_RUN,
+                                        .method = "PATCH",
+                                        .resource = KUBE_POD,
+                                        .namespace = kube_object_namespace(pod),
+                                        .name = kube_object_name(pod),
+                                        .content_type = KUBE_MERGE,
+                                        .body = &nothing};
+}
+
+/* An update cannot add, remove or reorder containers. */
+static bool changes_image(const cJSON *pod, const cJSON *admitted, const char *list)
+{
+    const cJSON *container = NULL;
+    int i = 0;
+    cJSON_ArrayForEach (container, json_path(admitted, "spec", list, NULL)) {
+        const cJSON *before = cJSON_GetArrayItem(json_path(pod, "spec", list, NULL), i++);
+        if (!str_equal(json_str(container, "image"), json_str(before, "image")))
+            return true;
+    }
+    return false;
+}
+
+enum orphan_verdict orphan_check_verdict(const cJSON *set, const cJSON *pod,
+                                         const struct kube_answer *response)
+{
+    const cJSON *admitted = response->body;
+    if (response->outcome == KUBE_OK && admitted) {
+        if (!changes_image(pod, admitted, "containers") && !changes_image(pod, admitted, "initContainers"))
+            return ORPHAN_PASSED;
+        /* A rollout may have changed the pod since it was listed. */
+        return str_equal(kube_object_version(pod), kube_object_version(admitted)) ? ORPHAN_RESTARTS
+                                                                                  : ORPHAN_LATER;
+    }
+    if (response->outcome != KUBE_REFUSED)
+        return ORPHAN_LATER;
+    /* A rule chooses the status of its denial, and a ValidatingAdmissionPolicy's default is 422. */
+    if (kube_is_admission_denial(response->message))
+        return str_equal(kube_object_annotation(set, ORPHAN_CHECK_OVERRIDE), "true") ? ORPHAN_PASSED
+                                                                                     : ORPHAN_DENIED;
+    if (response->http == 422)
+        return ORPHAN_INVALID;
+    /* 400: a webhook does not support dry runs. */
+    return response->http == 400 || response->http == 403 || response->http == 404 ? ORPHAN_PASSED
+                                                                                   : ORPHAN_LATER;
+}
+
+char *orphan_check_refusal(const cJSON *set, const cJSON *pod, enum orphan_verdict verdict,
+                           const char *rejection)
+{
+    CLEANUP_FREE char *cause = verdict == ORPHAN_RESTARTS
+                                   ? xstrdup("admission would change its images, which restarts it")
+                                   : xasprintf("the API server would reject that: %.600s", rejection);
+    CLEANUP_FREE char *override =
+        xasprintf(". If the rule exempts the controllers that change a pod's owner, run `kubectl annotate "
+                  "%s/%s -n %s " ORPHAN_CHECK_OVERRIDE "=true`",
+                  str_equal(json_str(set, "kind"), "NeoSet") ? "neoset" : "sts", kube_object_name(set),
+                  kube_object_namespace(set));
+    return xasprintf("That updates the owner of pod %s, and %s. Correct the admission rule, or recreate the "
+                     "pods under it first%s",
+                     kube_object_name(pod), cause, verdict == ORPHAN_DENIED ? override : "");
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * An orphan delete makes the garbage collector update every pod, and admission sees those updates. A rule
+ * that is newer than the pods may reject them: the set then stays terminating, and replaces no pod. Or it may
+ * rewrite their images, which restarts all at once. A server-side dry run of an empty patch shows both. No
+ * I/O. */
+#pragma once
+
+#include "control/gateway/unjournaled.h"
+
+/* "true" on a set: the rule that denies our dry run exempts the garbage collector. */
+#define ORPHAN_CHECK_OVERRIDE "apps.neo.io/ignore-pod-denial"
+
+enum orphan_verdict {
+    ORPHAN_PASSED, /* also if the caller may not patch the pod */
+    ORPHAN_LATER,  /* list the pods, and try again */
+    ORPHAN_RESTARTS,
+    ORPHAN_INVALID,
+    ORPHAN_DENIED,
+};
+
+/* Whether a delete of the set would update this pod, and `passed` has no member with the pod's uid. */
+bool orphan_check_is_due(const cJSON *set, const cJSON *pod, const cJSON *passed);
+/* Borrows from pod. */
+struct unjournaled_request orphan_check_request(const cJSON *pod);
+enum orphan_verdict orphan_check_verdict(const cJSON *set, const cJSON *pod,
+                                         const struct kube_answer *response);
+/* For the last three verdicts: the cause and its remedy, without a final period. rejection describes the
+ * response. The caller frees the text. */
+char *orphan_check_refusal(const cJSON *set, const cJSON *pod, enum orphan_verdict verdict,
+                           const char *rejection);
