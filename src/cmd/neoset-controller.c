@@ -3,6 +3,7 @@
  * neoset-controller: starts the journal, the client and the reconcilers, and handles logging and shutdown. */
 #include "base/time_text.h"
 #include "cli/open_files.h"
+#include "cmd/cluster_lookup.h"
 #include "cmd/controller_options.h"
 #include "cmd/gitlab_reconcilers.h"
 #include "cmd/history_server.h"
@@ -10,6 +11,7 @@
 #include "control/manager/other_leaders.h"
 #include "ctl/own_journal.h"
 #include "env/blame.h"
+#include "journal/coverage.h"
 #include "neoset/controller/controller.h"
 #include "neoset/recorder/recorder.h"
 #include "release/names.h"
@@ -32,6 +34,7 @@ struct program {
     struct kube_client *client;
     struct journal *journal;
     struct manager *manager;
+    struct cluster_lookup cluster;
     struct env_timer *give_back;
     char *identity;
     char *lease_namespace;
@@ -86,6 +89,8 @@ static void on_signal(void *context)
     if (!program->manager) {
         say(program, LOG_INFO, "stop signal received during startup; exiting");
         program->stopping = true;
+        if (program->cluster.call)
+            env_stop(program->env);
         return;
     }
     if (program->stopping) {
@@ -251,6 +256,38 @@ static int refuse_open_steps(struct program *program, struct error **err)
                      program->settings.journal_path);
 }
 
+static void store_cluster(void *context)
+{
+    const struct program *program = context;
+    if (program->cluster.uids->child)
+        journal_set_cluster(program->journal, program->cluster.uids);
+}
+
+/* In another cluster, all StatefulSets of the journal would seem deleted. Only that doubt delays the start.
+ */
+static int identify_cluster(struct program *program, struct error **err)
+{
+    const struct controller_settings *settings = &program->settings;
+    const struct kube_config *config = kube_client_config(program->client);
+    CLEANUP_FREE char *recorded =
+        settings->is_history_only ? recorder_other_context(program->journal, config) : NULL;
+    bool needs_proof = recorded && !str_equal(recorded, settings->context);
+    program->cluster = (struct cluster_lookup){
+        .client = program->client, .done = needs_proof ? stopped : store_cluster, .context = program};
+    cluster_lookup_start(&program->cluster, settings);
+    if (!needs_proof)
+        return 0;
+    env_run(program->env);
+    if (!program->stopping &&
+        journal_compare_clusters(journal_cluster(program->journal), program->cluster.uids) == CLUSTER_SAME)
+        return 0;
+    program->stop_reason = program->stop_reason ?: "the journal is of another API server";
+    return error_set(err, ERROR_INVALID,
+                     "this journal was recorded from another API server, in context %s: use another "
+                     "--journal, or name that context with --context",
+                     recorded);
+}
+
 static void say_what_is_recorded(const struct program *program)
 {
     const struct controller_settings *settings = &program->settings;
@@ -363,8 +400,8 @@ static int run(struct program *program, struct error **err)
         result = open_journal(program, err);
     if (result == 0 && program->settings.is_history_only)
         result = refuse_open_steps(program, err);
-    if (result == 0 && program->settings.is_history_only && !program->settings.context)
-        result = recorder_check_cluster(program->journal, kube_client_config(program->client), err);
+    if (result == 0)
+        result = identify_cluster(program, err);
     if (result == 0)
         result = listen_on(program, err);
     if (result == 0)
@@ -384,6 +421,7 @@ static int run(struct program *program, struct error **err)
 static void close_all(struct program *program)
 {
     env_timer_cancel(program->env, &program->give_back);
+    cluster_lookup_done(&program->cluster);
     manager_free(program->manager);
     if (program->journal)
         journal_close(program->journal, program->stop_reason);

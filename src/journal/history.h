@@ -73,6 +73,10 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_FOUND "found"
 #define HISTORY_AFTER_US "after_us" /* in a `begin` without changed_us: the change was no earlier */
 #define HISTORY_ENDED_US "ended_us" /* in such an `end`: when the operation ended */
+/* In an `edit`: the StatefulSet was created again over its pods, with other claim templates or the same. */
+#define HISTORY_RECREATION "recreation"
+#define HISTORY_RECREATION_RESIZE "resize"
+#define HISTORY_RECREATION_ADOPTION "adoption"
 /* Actions of the waits of a StatefulSet's rollout. */
 #define HISTORY_WAIT_PARTITION "partition"
 #define HISTORY_WAIT_ON_DELETE "on-delete"
@@ -83,6 +87,7 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_ONLY "history_only" /* true: the process reconciles nothing */
 /* Action of a `note`: StatefulSets were not watched. It is repeated with until_us when the gap ends. */
 #define HISTORY_NOTE_GAP "gap"
+#define HISTORY_GAP_KIND "kind" /* "NeoSet": the gap is of those instead, and is noted only at its end */
 #define HISTORY_SINCE_US "since_us"
 #define HISTORY_UNTIL_US "until_us"
 #define HISTORY_REASON_SUSPENDED "Suspended"

@@ -202,7 +202,8 @@ struct journal_run_record {
     const char *version; /* program version */
     int64_t pid;
     int64_t begun_us;
-    int64_t last_us; /* its newest entry */
+    int64_t last_us;    /* its newest entry */
+    int64_t watched_us; /* the last proof that all its watches worked (coverage.h); 0: none */
     int64_t last_seq;
     int64_t epoch;  /* of its newest entry */
     int open_steps; /* steps it began that are still open */

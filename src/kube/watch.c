@@ -251,6 +251,11 @@ bool kube_watch_is_fresh(const struct kube_watch *watch)
     return watch->state == KUBE_WATCH_FRESH && watch->reported;
 }
 
+int64_t kube_watch_heard_boot_us(const struct kube_watch *watch)
+{
+    return watch->heard_us;
+}
+
 void kube_watch_relist(struct kube_watch *watch)
 {
     PRE(watch->entered == 0);

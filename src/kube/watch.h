@@ -70,6 +70,9 @@ void kube_watch_stop(struct kube_watch *watch);
  * again after went_back. */
 const char *kube_watch_version(const struct kube_watch *watch);
 bool kube_watch_is_fresh(const struct kube_watch *watch);
+/* Boot clock: when the server last accepted the stream, or sent an event or a bookmark. A healthy watch hears
+ * from it about every 90 s, or more often. */
+int64_t kube_watch_heard_boot_us(const struct kube_watch *watch);
 /* During the state callback: the API server's HTTP status that made the watch STALE, or 0. */
 int kube_watch_stale_status(const struct kube_watch *watch);
 /* Drops the stream or list in progress and lists again. Not to be called from the watch's own callbacks. */

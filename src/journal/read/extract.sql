@@ -56,6 +56,8 @@ INSERT OR IGNORE INTO wanted
 INSERT OR IGNORE INTO wanted SELECT coalesce((SELECT max(id) FROM source.operation WHERE id BETWEEN first AND last), first) FROM term;
 
 INSERT INTO main.meta SELECT * FROM source.meta;
+-- This row is no request body: see coverage.h.
+INSERT INTO main.body SELECT * FROM source.body WHERE step = 9223372036854775807;
 INSERT INTO main.entry SELECT * FROM source.entry WHERE seq IN wanted;
 INSERT INTO main.open_wait SELECT * FROM source.open_wait WHERE +wait IN wanted;
 -- Without the salt, a digest cannot be used to guess the request body.

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/json.h"
+#include "journal/coverage.h"
 #include "journal/read/internal.h"
 
 struct run_visit {
@@ -55,6 +56,24 @@ static int read_one(struct journal_reader *reader, int64_t seq, struct page *pag
     return result;
 }
 
+/* The next run's start entry has the coverage that this run left. */
+static int read_watched(struct journal_reader *reader, struct journal_run_record *run, struct error **err)
+{
+    struct page next = {0};
+    CLEANUP_JSON cJSON *tree = NULL;
+    int result = run->last_seq == reader->meta.head_seq ? journal_read_coverage(reader, &tree, err)
+                                                        : read_one(reader, run->last_seq + 1, &next, err);
+    if (next.count == 1 && next.entries[0].detail)
+        (void)json_parse(next.entries[0].detail, strlen(next.entries[0].detail), &tree, NULL);
+    page_done(&next);
+    const cJSON *coverage = json_get(tree, COVERAGE_BEFORE) ?: tree;
+    const cJSON *watched = json_get(coverage, COVERAGE_WATCHED), *kind = NULL;
+    if (json_int64_or(coverage, COVERAGE_RUN, 0) == run->run && cJSON_IsObject(watched))
+        cJSON_ArrayForEach (kind, watched)
+            run->watched_us = MIN(run->watched_us ?: INT64_MAX, json_int64_or(watched, kind->string, 0));
+    return result;
+}
+
 /* first: the run's start entry, or the checkpoint that stands for a pruned one. last_seq: its newest entry.
  */
 static int hand_out(struct journal_reader *reader, const struct journal_entry *first, int64_t last_seq,
@@ -82,9 +101,11 @@ static int hand_out(struct journal_reader *reader, const struct journal_entry *f
         .begun_us = first->at_us,
     };
     run_at(reader, &visit, &run);
-    *ret_more = each(context, &run);
+    result = read_watched(reader, &run, err);
+    if (result == 0)
+        *ret_more = each(context, &run);
     page_done(&page);
-    return 0;
+    return result;
 }
 
 /* Newest starts below `before`. */

@@ -167,6 +167,14 @@ static void run_probe(void *context)
                           space_is_free_inside(job->store, space_limit_bytes(job->store, job->limit_bytes));
 }
 
+/* On the worker. */
+static void run_coverage(void *context)
+{
+    struct journal *journal = context;
+    struct coverage_job *job = &journal->coverage_job;
+    job->result = store_set_coverage(journal->store, job->text, &job->err);
+}
+
 static void on_reclaim(void *context)
 {
     struct journal *journal = context;
@@ -331,6 +339,16 @@ static void on_checkpointed(void *context)
     committer_pump(journal);
 }
 
+static void on_coverage_stored(void *context)
+{
+    struct journal *journal = context;
+    CLEANUP_ERROR struct error *err = STEAL(journal->coverage_job.err);
+    free(STEAL(journal->coverage_job.text));
+    if (is_fatal(journal->coverage_job.result))
+        note_failure(journal, journal->coverage_job.result, err);
+    committer_pump(journal);
+}
+
 static void on_probed(void *context)
 {
     struct journal *journal = context;
@@ -403,6 +421,10 @@ void committer_pump(struct journal *journal)
         return;
     } else if (commits && !journal->retry) {
         give_commit(journal);
+    } else if (journal->coverage_seq && journal->coverage_seq <= journal->durable_seq) {
+        journal->coverage_seq = 0;
+        journal->coverage_job = (struct coverage_job){.text = json_print(journal->coverage)};
+        hand_give(journal->hand, run_coverage, on_coverage_stored, journal);
     }
 }
 
@@ -479,10 +501,11 @@ void committer_stop(struct journal *journal)
     env_timer_cancel(journal->env, &journal->slow);
     /* What its done callback would have found out. */
     if (is_fatal(journal->commit_job.result) || is_fatal(journal->checkpoint_job.result) ||
-        is_fatal(journal->retention.job.result))
+        is_fatal(journal->retention.job.result) || is_fatal(journal->coverage_job.result))
         journal->is_dead = true;
     error_free(STEAL(journal->commit_job.err));
     error_free(STEAL(journal->checkpoint_job.err));
+    error_free(STEAL(journal->coverage_job.err));
     error_free(STEAL(journal->retention.job.err));
     struct durable_waiter *waiter = NULL;
     struct durable_waiter *next = NULL;

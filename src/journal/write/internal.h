@@ -48,6 +48,12 @@ struct probe_job {
     bool is_free_inside;
 };
 
+struct coverage_job {
+    char *text;
+    int result;
+    struct error *err;
+};
+
 struct look_job {
     enum { LOOK_RESTS, LOOK_WANTED, LOOK_RUNS } state;
     struct store *store;
@@ -103,6 +109,9 @@ struct journal {
     struct checkpoint_job checkpoint_job;
     struct probe_job probe_job;
     struct look_job look_job;
+    struct coverage_job coverage_job;
+    cJSON *coverage;
+    int64_t coverage_seq; /* it is to be stored once this entry is durable; 0: it has not changed */
     struct retention retention;
     int retries;
     int64_t durable_seq;

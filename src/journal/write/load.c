@@ -64,6 +64,7 @@ static int read_meta(struct journal *journal, sqlite3_stmt *statement, struct er
         return error_set(err, ERROR_CORRUPT, "journal %s: cannot read the journal id: restore a backup",
                          journal->place.path);
     memcpy(journal->id, id, sizeof(journal->id));
+    journal->coverage = detail_parse(text(statement, 3));
     journal->store->tip_seq = sqlite3_column_int64(statement, 1);
     memcpy(journal->store->tip_hash, hash, SHA256_SIZE);
     return 0;
@@ -71,7 +72,9 @@ static int read_meta(struct journal *journal, sqlite3_stmt *statement, struct er
 
 int load_meta(struct journal *journal, struct error **err)
 {
-    int result = each_row(journal, "SELECT journal_id, pruned_seq, pruned_hash FROM meta", 0, read_meta, err);
+    int result =
+        each_row(journal, "SELECT journal_id, pruned_seq, pruned_hash, (" COVERAGE_QUERY ") FROM meta", 0,
+                 read_meta, err);
     if (result == 0 && !journal->id[0])
         return error_set(err, ERROR_CORRUPT, "journal %s: the journal id is missing: restore a backup",
                          journal->place.path);

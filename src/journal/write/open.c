@@ -36,6 +36,8 @@ static void journal_free(struct journal *journal)
     place_done(&journal->place);
     cleanup_close_fd(&journal->lock_fd);
     cJSON_Delete(journal->earlier_nonces);
+    json_delete(journal->coverage);
+    free(journal->coverage_job.text);
     free(journal->found_nonce);
     free(journal->identity);
     free(journal->version);
@@ -109,6 +111,9 @@ static int write_start(struct journal *journal, const struct loaded *last, struc
     json_add_int64(detail, "pid", getpid());
     json_add_str(detail, "journal_id", journal->id);
     json_add_str(detail, "sqlite", sqlite3_libversion());
+    if (journal->coverage->child)
+        json_add_item(detail, COVERAGE_BEFORE, json_copy(journal->coverage));
+    json_set_item(journal->coverage, COVERAGE_WATCHED, json_new_object());
     CLEANUP_FREE char *text = json_print(detail);
     struct batch_row *row =
         journal_append_row(journal, &(struct journal_entry){.kind = JOURNAL_START, .detail = text});
@@ -191,6 +196,10 @@ void journal_close(struct journal *journal, const char *stop_reason)
     if (clean) {
         journal_append_row(journal, &(struct journal_entry){.kind = JOURNAL_STOP, .reason = stop_reason});
         clean = committer_commit_now(journal, NULL) == 0;
+    }
+    if (clean && (journal->coverage_seq || journal->coverage_job.text)) {
+        CLEANUP_FREE char *text = json_print(journal->coverage);
+        clean = store_set_coverage(journal->store, text, NULL) == 0;
     }
     store_close(journal->store, clean);
     journal_free(journal);

@@ -242,6 +242,13 @@ int store_commit(struct store *store, struct batch *batch, struct error **err)
     return 0;
 }
 
+int store_set_coverage(struct store *store, const char *text, struct error **err)
+{
+    sqlite3_bind_text(store->statements[STORE_COVERAGE], 1, text, -1, SQLITE_STATIC);
+    int code = store_run(store, STORE_COVERAGE, 1);
+    return code == SQLITE_OK ? 0 : fail(store, code, "commit", err);
+}
+
 /* --- checkpoint, prune ------------------------------------------------------------------------ */
 
 bool store_checkpoint_is_due(const struct store *store)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "journal/chain.h"
+#include "journal/coverage.h"
 #include "journal/migrate.h"
 #include "journal/path.h"
 #include "journal/write/batch.h"
@@ -23,6 +24,7 @@
                  "") ") VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12,"                          \
                      " ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22)")                                   \
     X(BODY, "INSERT INTO body (step, salt, bytes) VALUES (?1, ?2, ?3)")                                      \
+    X(COVERAGE, "REPLACE INTO body VALUES (" COVERAGE_STEP ", zeroblob(16), CAST(?1 AS BLOB))")              \
     X(OPERATION_BEGIN,                                                                                       \
       "INSERT INTO operation (id, kind, object, namespace, name, come_from, go_to, begun_us)"                \
       " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")                                                            \
@@ -112,6 +114,8 @@ void store_close(struct store *store, bool checkpoint);
 /* One transaction, one sync. 0: durable, the tip moved, hashes are filled in. -ERROR_NO_SPACE, -ERROR_LOCKED:
  * rolled back, the same batch may be tried again as it is. Anything else: unknown, the process must end. */
 int store_commit(struct store *store, struct batch *batch, struct error **err);
+/* One transaction. Errors as of store_commit(). */
+int store_set_coverage(struct store *store, const char *text, struct error **err);
 bool store_checkpoint_is_due(const struct store *store);
 /* mode is a SQLITE_CHECKPOINT_ constant. Never waits for readers. Errors as of store_commit(). */
 int store_checkpoint(struct store *store, int mode, struct error **err);

@@ -107,6 +107,14 @@ struct set_state {
     char *phase; /* at the last reconcile */
 };
 
+/* coverage.c: the last check at which this process led and all watches worked. */
+struct coverage {
+    struct env_timer *timer;
+    int64_t epoch;
+    int64_t checked_boot_us;
+    int64_t heard_boot_us;
+};
+
 /* The recorder has one too, for the watches, outages and troubles of StatefulSets. */
 struct controller {
     enum kube_resource kind; /* of its sets */
@@ -126,6 +134,7 @@ struct controller {
     struct loop *loop;
     struct neoset_cache *store;
     struct watched watched[WATCHED_COUNT];
+    struct coverage coverage;
     struct tracked_set *tracked; /* outages.c */
     int64_t previous_run_end_us;
     int64_t outage_us; /* the sum of the outages whose end this run recorded */
@@ -160,6 +169,12 @@ const char *controller_watch_trouble(const struct controller *controller);
 /* Caches the object from a response. */
 void controller_take_response(struct controller *controller, enum kube_resource resource,
                               const cJSON *object);
+
+/* coverage.c */
+/* Every watch has heard from the API server at this time or later. */
+int64_t controller_heard_boot_us(const struct controller *controller);
+/* Repeats itself until coverage.timer is cancelled. */
+void controller_check_coverage(void *context);
 
 /* metrics.c */
 void controller_write_metrics(void *context, struct buf *text);

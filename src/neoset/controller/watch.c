@@ -219,10 +219,12 @@ void controller_start_watches(struct controller *controller)
                                       .namespace = manager_services(controller->manager)->namespace},
             &callbacks, watched);
     }
+    controller_check_coverage(controller);
 }
 
 void controller_stop_watches(struct controller *controller)
 {
+    env_timer_cancel(controller->env, &controller->coverage.timer);
     for (size_t i = 0; i < WATCHED_COUNT; i++) {
         kube_watch_stop(controller->watched[i].watch);
         free(controller->watched[i].trouble);

@@ -20,7 +20,7 @@ static void add_edit(const struct version *version, const char *kind, const cJSO
     const struct cached_set *cached = version->group->set;
     cJSON *detail = operation_journal_detail(cached, described);
     bool is_other = str_equal(kind, HISTORY_KIND_SETTINGS);
-    if (is_other)
+    if (is_other && json_get(detail, HISTORY_CHANGES))
         edit_set_summary(detail);
     /* One generation can yield several edits of that kind. */
     CLEANUP_FREE char *identity =
@@ -30,7 +30,20 @@ static void add_edit(const struct version *version, const char *kind, const cJSO
     record_add(version->recorder, version->set, kind, detail)->predates_run = version->is_first;
 }
 
-static void compare_settings(const struct version *version, const struct change *change)
+/* Marks the edit of the claim templates among these details, or else adds an edit for the adoption. */
+static void take_recreation(const struct version *version, const struct change *change, cJSON *details)
+{
+    if (json_get(details, "resize")) {
+        json_add_str(json_get(details, "resize"), HISTORY_RECREATION, HISTORY_RECREATION_RESIZE);
+        return;
+    }
+    CLEANUP_JSON cJSON *detail = change_describe_whole(change);
+    json_add_str(detail, HISTORY_RECREATION, HISTORY_RECREATION_ADOPTION);
+    json_add_str(detail, HISTORY_TO, "pods adopted");
+    add_edit(version, HISTORY_KIND_SETTINGS, detail);
+}
+
+static void compare_settings(const struct version *version, const struct change *change, bool adopts_pods)
 {
     /* A claim template's size changes only with a recreation, which by itself expands no PVC. */
     static const struct {
@@ -42,10 +55,12 @@ static void compare_settings(const struct version *version, const struct change 
     struct recorded_set *set = version->set;
     CLEANUP_JSON cJSON *after = edit_settings(change->spec);
     CLEANUP_FREE char *text = json_print(after);
-    if (str_equal(text, set->settings))
+    if (str_equal(text, set->settings) && !adopts_pods)
         return;
     CLEANUP_JSON cJSON *before = recorded_parse(set->settings);
     CLEANUP_JSON cJSON *details = before ? edit_describe_settings(change, before, after) : NULL;
+    if (before && adopts_pods)
+        take_recreation(version, change, details);
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (json_get(details, kinds[i].part))
             add_edit(version, kinds[i].kind, json_get(details, kinds[i].part));
@@ -96,9 +111,10 @@ static void take_generation(const struct version *version, const cJSON *object, 
 {
     struct recorded_set *set = version->set;
     const struct cached_set *cached = version->group->set;
-    bool is_known = set->uid != NULL;
+    bool is_known = set->uid != NULL, adopts_pods = false;
     if (!str_equal(set->uid, cached->uid)) {
-        set->is_new = change->seen_us && !takes_over_pods(version, object);
+        adopts_pods = change->seen_us && takes_over_pods(version, object);
+        set->is_new = change->seen_us && !adopts_pods;
         if (set->is_new)
             take_creation(version, change);
         str_replace(&set->uid, cached->uid);
@@ -109,7 +125,7 @@ static void take_generation(const struct version *version, const cJSON *object, 
     /* What it brings back is in the NeoSet's history, and its strategy is temporary. */
     if (set->is_returning || kube_object_annotation(object, MIGRATION_RETURNING))
         free(STEAL(set->settings));
-    compare_settings(version, change);
+    compare_settings(version, change, adopts_pods);
     free(set->last_edit);
     set->last_edit = xasprintf("%s/%lld", cached->uid, (long long)cached->generation);
     json_delete(STEAL(change->spec)); /* the revisions have the templates */
@@ -151,6 +167,7 @@ void edits_observe(struct controller *controller, const cJSON *object, bool is_n
     struct recorded_set *set = recorded_need(recorder, namespace, name);
     const struct version version = {recorder, set, group, !is_next && !set->observer.generation};
     bool is_recreated = !str_equal(set->uid, group->set->uid);
+    uint32_t last_cause = set->observer.redacted_hash;
     if (is_recreated)
         set->observer = (struct change_observer){0};
     if (is_recreated || !is_next)
@@ -162,6 +179,9 @@ void edits_observe(struct controller *controller, const cJSON *object, bool is_n
     set->is_gone = false;
     const struct change_observer before = set->observer;
     struct change *change = change_observe(&set->observer, object, is_next, env_wall_us(controller->env));
+    /* A recreation copies the annotations, and with them the change-cause of an earlier edit. */
+    if (change && is_recreated && set->observer.redacted_hash == last_cause)
+        free(STEAL(change->cause));
     if (change)
         take_generation(&version, object, change);
     else if (is_next && change_cause_differs(&before, &set->observer))

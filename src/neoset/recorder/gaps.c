@@ -43,6 +43,9 @@ void gaps_check(struct recorder *recorder)
     recorder->tick_boot_us = env_boot_us(controller->env);
     recorder->tick_us = now_us;
     if (was_suspended || (!recorder->gap_reason && now_us - recorder->watched_us > GAP_US)) {
+        /* A connection that goes silent fails only minutes later. */
+        if (!was_suspended)
+            recorder->watched_us = recorder->heard_us;
         recorder->gap_reason = recorder->gap_reason
                                    ?: was_suspended ? HISTORY_REASON_SUSPENDED
                                                     : HISTORY_REASON_DISCONNECTED;
@@ -64,4 +67,5 @@ void gaps_check(struct recorder *recorder)
     recorder->gap_reason = NULL;
     recorder->gap_since_us = 0;
     recorder->watched_us = now_us;
+    recorder->heard_us = now_us - (recorder->tick_boot_us - controller_heard_boot_us(controller));
 }

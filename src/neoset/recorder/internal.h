@@ -34,6 +34,8 @@ struct recorded_set {
     char *settings;       /* edit_settings() as text */
     char *release;        /* the identity of the update revision */
     char *chart;          /* of that release */
+    char *revision_name;  /* of that release's ControllerRevision */
+    char *image;          /* its first */
     char *revisions;      /* their numbers by uid at that time, as text */
     int64_t noted_number; /* this journal has the releases up to this revision number */
     int served;           /* so many of the desired pods have been Ready */
@@ -63,9 +65,11 @@ struct recorded_set {
 struct recorder {
     struct controller controller; /* first, because callbacks get its address */
     struct recorded_set *sets;
+    cJSON *deleted; /* by key: the last release of the most recently deleted StatefulSets */
     struct env_timer *tick;
     int64_t tick_boot_us, tick_us;
-    int64_t watched_us;     /* every watch worked until then */
+    int64_t watched_us;     /* no watch had failed until then */
+    int64_t heard_us;       /* and each had last heard from the server at this time or later */
     int64_t fresh_us;       /* since when they are all connected; 0: they are not */
     const char *gap_reason; /* NULL outside a gap */
     int64_t gap_since_us;   /* as noted; 0: the journal does not have this gap */
@@ -80,6 +84,8 @@ struct recorder {
 struct recorded_set *recorded_find(const struct recorder *recorder, const char *key);
 struct recorded_set *recorded_need(struct recorder *recorder, const char *namespace, const char *name);
 void recorded_free(struct recorder *recorder, struct recorded_set *set);
+/* Frees a deleted set, but keeps its last release for a successor with the same name. */
+void recorded_retire(struct recorder *recorder, struct recorded_set *set);
 /* NULL for NULL or invalid JSON. The caller frees it. */
 cJSON *recorded_parse(const char *text);
 /* A start reads only the recent notes, so an old or pruned one is repeated. */
@@ -116,6 +122,8 @@ const struct cached_revision *revisions_update(const struct recorder *recorder,
 /* Adds a rollout if the update revision is a new release. */
 void revisions_follow(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
                       const struct cached_revision *update);
+/* Whether the revision of this rollout still belongs to the set. That of a deleted predecessor does not. */
+bool revisions_include(const struct recorder *recorder, const struct recorded_set *set, const cJSON *rollout);
 /* The detail of the oldest release up to this number that the journal lacks, or NULL. The caller frees it. */
 cJSON *revisions_next_found(const struct recorder *recorder, const struct recorded_set *set, int64_t last);
 

@@ -55,7 +55,7 @@ static void follow_deleted(struct recorder *recorder, struct recorded_set *set, 
         loop_wake_at(controller->loop, set->key,
                      now_us + (may_return ? RECREATION_US - age_us : STANDBY_KEEPS_US));
     else
-        recorded_free(recorder, set);
+        recorded_retire(recorder, set);
 }
 
 /* Whether a new outage may yet turn out to be part of a rollout or a scale-down. */
@@ -95,7 +95,9 @@ static void follow_set(struct recorder *recorder, struct recorded_set *set, cons
     tracked->unseen_us = 0;
     tracked->deletes_claims = group->set->spec.delete_claims_with_set;
     const struct cached_revision *update = revisions_update(recorder, set, group);
-    if (update)
+    /* In a foreground deletion, Kubernetes keeps recreating the revision that the garbage collector deletes.
+     */
+    if (update && !group->set->deleting)
         revisions_follow(recorder, set, group, update);
     if (set->is_behind)
         progress_find_outages(recorder, set, group);
@@ -194,15 +196,11 @@ static int64_t server_hash(const struct kube_config *config)
     return (uint32_t)text_hash64(config->server.base_url);
 }
 
-int recorder_check_cluster(struct journal *journal, const struct kube_config *config, struct error **err)
+char *recorder_other_context(struct journal *journal, const struct kube_config *config)
 {
     CLEANUP_JSON cJSON *last = config->context_name ? journal_last_recording(journal) : NULL;
-    if (!json_str(last, "context") || json_int64_or(last, "server_hash", 0) == server_hash(config))
-        return 0;
-    return error_set(err, ERROR_INVALID,
-                     "this journal was recorded from another API server, in context %s: use another "
-                     "--journal, or name the recorded cluster with --context",
-                     json_str(last, "context"));
+    bool is_same = json_int64_or(last, "server_hash", 0) == server_hash(config);
+    return is_same ? NULL : xstrdup_or_null(json_str(last, "context"));
 }
 
 /* --- the manager's callbacks ---------------------------------------------------------------------------- */
@@ -287,6 +285,7 @@ static void recorder_free(void *context)
     loop_free(controller->loop);
     while (recorder->sets)
         recorded_free(recorder, recorder->sets);
+    json_delete(recorder->deleted);
     free(recorder->listing_key);
     free(recorder);
 }
@@ -320,11 +319,12 @@ void recorder_add(struct manager *manager)
     controller->store->kind = KUBE_STATEFULSET;
     observer_follow(controller->observer, KUBE_STATEFULSET, NULL, NULL);
     controller_start_tracking(controller);
+    recorder->deleted = json_new_object();
     baselines_restore(recorder);
     records_restore(recorder);
     controller_start_watches(controller);
     recorder->tick_boot_us = env_boot_us(controller->env);
-    recorder->tick_us = recorder->watched_us = env_wall_us(controller->env);
+    recorder->tick_us = recorder->watched_us = recorder->heard_us = env_wall_us(controller->env);
     tick(recorder);
     manager_add(manager, &ops, recorder);
 }

@@ -9,5 +9,6 @@
 void recorder_add(struct manager *manager);
 /* For a run without a recorder: ends the rollouts and scales that an earlier run was following. */
 void recorder_end_operations(struct journal *journal);
-/* Fails if the journal was last recorded from another server, whose StatefulSets would all seem deleted. */
-int recorder_check_cluster(struct journal *journal, const struct kube_config *config, struct error **err);
+/* The context in which the journal was last recorded, if that had another URL; else NULL. The caller frees
+ * it. */
+char *recorder_other_context(struct journal *journal, const struct kube_config *config);

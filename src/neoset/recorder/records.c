@@ -200,7 +200,7 @@ void records_write(struct recorder *recorder, struct recorded_set *set, const st
         bool is_rollout = str_equal(record->kind, "rollout");
         record->predates_run = false;
         if (!open_operation(journal, &ref, record->kind)) {
-            if (is_rollout)
+            if (is_rollout && revisions_include(recorder, set, record->detail))
                 write_found(recorder, set,
                             json_int64_or(json_get(record->detail, HISTORY_RELEASE), HISTORY_REVISION, 1) -
                                 1);
@@ -215,7 +215,7 @@ void records_write(struct recorder *recorder, struct recorded_set *set, const st
         record_free(set, record);
     }
     const struct cached_revision *update = group ? revisions_update(recorder, set, group) : NULL;
-    if (update && !record_running(set, "rollout"))
+    if (update && !group->set->deleting && !record_running(set, "rollout"))
         write_found(recorder, set, update->number);
 }
 

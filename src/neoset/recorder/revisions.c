@@ -87,6 +87,7 @@ static cJSON *describe(const struct recorder *recorder, const struct recorded_se
     cJSON *detail = describe_change(set, from, to, change ? *change : (struct change){0});
     CLEANUP_FREE char *identity = identity_of(to);
     json_add_str(detail, HISTORY_IDENTITY, identity);
+    json_add_str(detail, HISTORY_CONTROLLER_REVISION, to->name);
     int64_t earlier_number = json_int64_or(known, to->uid, to->number);
     bool is_undo = earlier_number < to->number || to->created_us < newest_us;
     if (earlier_number < to->number)
@@ -101,6 +102,14 @@ static cJSON *describe(const struct recorder *recorder, const struct recorded_se
     else if (!json_get(detail, HISTORY_CHANGED_US))
         json_add_int64(detail, HISTORY_AFTER_US, newest_us);
     return detail;
+}
+
+bool revisions_include(const struct recorder *recorder, const struct recorded_set *set, const cJSON *rollout)
+{
+    const struct cached_revision *each = next_revision(recorder, set, 0);
+    while (each && !str_starts_with(json_str(rollout, HISTORY_IDENTITY) ?: "", each->uid))
+        each = next_revision(recorder, set, each->number);
+    return each != NULL;
 }
 
 cJSON *revisions_next_found(const struct recorder *recorder, const struct recorded_set *set, int64_t last)
@@ -129,10 +138,21 @@ static bool has_pods_to_update(const struct recorded_set *set, const struct set_
            group->set->spec.strategy != NEOSET_ON_DELETE;
 }
 
+/* The revisions of a deleted StatefulSet are gone, so only the baseline knows what its successor replaces. */
+static void describe_predecessor(const struct recorded_set *set, const struct cached_revision *update,
+                                 cJSON *detail)
+{
+    bool by_image = set->image && update->first_image && !str_equal(set->image, update->first_image);
+    json_set_str(detail, HISTORY_FROM, by_image ? set->image : set->revision_name);
+    json_set_str(detail, HISTORY_TO, by_image ? update->first_image : update->name);
+}
+
 static void add_rollout(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
                         const struct cached_revision *update)
 {
     cJSON *detail = describe(recorder, set, update, set->template_edit);
+    if (update->number == 1 && set->revision_name)
+        describe_predecessor(set, update, detail);
     if (set->is_behind && !has_pods_to_update(set, group)) {
         json_add_bool(detail, HISTORY_FOUND, true);
         record_end(record_add(recorder, set, "rollout", detail), HISTORY_FOUND, NULL, 0);
@@ -150,11 +170,12 @@ static void take_release(struct recorder *recorder, struct recorded_set *set, co
 {
     CLEANUP_JSON cJSON *known = recorded_parse(set->revisions);
     CLEANUP_JSON cJSON *numbers = json_new_object();
-    bool continues = false;
+    bool continues = false, has_missed_release = false;
     for (const struct cached_revision *each = next_revision(recorder, set, 0); each;
          each = next_revision(recorder, set, each->number)) {
         json_add_int64(numbers, each->uid, each->number);
         continues |= json_get(known, each->uid) != NULL;
+        has_missed_release |= each != update && json_int64_or(known, each->uid, 0) != each->number;
     }
     if (!continues)
         set->noted_number = 0;
@@ -163,7 +184,12 @@ static void take_release(struct recorder *recorder, struct recorded_set *set, co
     bool is_running = running && str_equal(json_str(running->detail, HISTORY_IDENTITY), identity);
     bool is_creation =
         set->template_edit && set->template_edit->seen_us && set->template_edit->generation == 1;
-    if (is_running || set->is_returning || (is_creation && (set->is_new || !has_pods_to_update(set, group))))
+    bool is_installation =
+        is_creation && !set->revision_name && (set->is_new || !has_pods_to_update(set, group));
+    /* A revision's name is a hash of its template, so it stays when the revision is created again. */
+    bool is_same = str_equal(update->name, set->revision_name) &&
+                   (is_creation || (!json_get(known, update->uid) && !has_missed_release));
+    if (is_running || set->is_returning || is_installation || is_same)
         set->noted_number = update->number;
     else
         add_rollout(recorder, set, group, update);
@@ -180,6 +206,10 @@ void revisions_follow(struct recorder *recorder, struct recorded_set *set, const
     CLEANUP_FREE char *identity = identity_of(update);
     if (!str_equal(identity, set->release))
         take_release(recorder, set, group, update);
+    if (!set->revision_name) /* as in a baseline of 0.9 */
+        set->baseline_seq = 0;
+    str_replace(&set->revision_name, update->name);
+    str_replace(&set->image, update->first_image);
     change_free(STEAL(set->template_edit));
     set->is_new = false;
 }

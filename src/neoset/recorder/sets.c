@@ -6,6 +6,24 @@
 #include "journal/write/carry.h"
 #include "journal/write/notes.h"
 
+enum { DELETED_MAX = 1000 };
+
+static void save_release(const struct recorded_set *set, cJSON *detail)
+{
+    if (set->revision_name)
+        json_add_str(detail, HISTORY_CONTROLLER_REVISION, set->revision_name);
+    if (set->image)
+        json_add_str(detail, "image", set->image);
+    json_add_int64(detail, "cause_hash", set->observer.redacted_hash);
+}
+
+static void restore_release(struct recorded_set *set, const cJSON *detail)
+{
+    str_replace(&set->revision_name, json_str(detail, HISTORY_CONTROLLER_REVISION));
+    str_replace(&set->image, json_str(detail, "image"));
+    set->observer.redacted_hash = (uint32_t)json_int64_or(detail, "cause_hash", 0);
+}
+
 struct recorded_set *recorded_find(const struct recorder *recorder, const char *key)
 {
     struct recorded_set *set = NULL;
@@ -23,6 +41,8 @@ struct recorded_set *recorded_need(struct recorder *recorder, const char *namesp
     *set = (struct recorded_set){
         .key = STEAL(key), .namespace = xstrdup(namespace), .name = xstrdup(name), .is_behind = true};
     HASH_ADD_STR(recorder->sets, key, set);
+    restore_release(set, json_get(recorder->deleted, set->key));
+    json_remove(recorder->deleted, set->key);
     return set;
 }
 
@@ -31,13 +51,21 @@ void recorded_free(struct recorder *recorder, struct recorded_set *set)
     HASH_DEL(recorder->sets, set);
     while (set->records)
         record_free(set, set->records);
-    char *const texts[] = {set->key,       set->namespace,      set->name,  set->uid,
-                           set->settings,  set->release,        set->chart, set->revisions,
-                           set->last_edit, set->update_revision};
+    char *const texts[] = {set->key,       set->namespace,       set->name,          set->uid,
+                           set->settings,  set->release,         set->chart,         set->revisions,
+                           set->last_edit, set->update_revision, set->revision_name, set->image};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     change_free(set->template_edit);
     free(set);
+}
+
+void recorded_retire(struct recorder *recorder, struct recorded_set *set)
+{
+    if (cJSON_GetArraySize(recorder->deleted) == DELETED_MAX)
+        json_remove(recorder->deleted, recorder->deleted->child->string);
+    save_release(set, json_add_object(recorder->deleted, set->key));
+    recorded_free(recorder, set);
 }
 
 cJSON *recorded_parse(const char *text)
@@ -56,12 +84,11 @@ bool baseline_is_due(const struct recorder *recorder, const struct recorded_set 
 
 void baseline_note(struct recorder *recorder, struct recorded_set *set)
 {
-    CLEANUP_JSON cJSON *detail =
-        json_make("{uid: %s, settings: %p, identity: %p, chart: %p, revisions: %p, noted: %jd, served: %d, "
-                  "cause_hash: %jd}",
-                  set->uid, recorded_parse(set->settings), json_optional_str(set->release),
-                  json_optional_str(set->chart), recorded_parse(set->revisions), set->noted_number,
-                  set->served, (int64_t)set->observer.redacted_hash);
+    CLEANUP_JSON cJSON *detail = json_make(
+        "{uid: %s, settings: %p, identity: %p, chart: %p, revisions: %p, noted: %jd, served: %d}", set->uid,
+        recorded_parse(set->settings), json_optional_str(set->release), json_optional_str(set->chart),
+        recorded_parse(set->revisions), set->noted_number, set->served);
+    save_release(set, detail);
     if (set->is_gone)
         json_add_bool(detail, "gone", true);
     set->baseline_seq = journal_note(recorder->controller.journal,
@@ -100,7 +127,7 @@ static void restore(void *context, const struct journal_entry *note)
     restore_tree(&set->revisions, json_get(detail, "revisions"));
     set->noted_number = json_int64_or(detail, "noted", 0);
     set->served = (int)json_int64_or(detail, "served", 0);
-    set->observer.redacted_hash = (uint32_t)json_int64_or(detail, "cause_hash", 0);
+    restore_release(set, detail);
     set->is_gone = json_bool_or(detail, "gone", false);
     set->baseline_seq = note->seq;
 }

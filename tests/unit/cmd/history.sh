@@ -195,12 +195,15 @@ PORT=$((port + 2)) check "without scratch space, one whole copy" requests 'extra
 kill $!
 
 cat tests/golden/journal-0.4/controller-0.db >"$scratch/doubt.db"
+sqlite3 "$scratch/doubt.db" "INSERT INTO body VALUES (0x7fffffffffffffff, zeroblob(16), CAST('{\"run\":1}' AS BLOB))"
 neoset-audit serve $((port + 4)) --journal "$scratch/doubt.db" &
 serves "http://127.0.0.1:$((port + 4))/journal.db"
 in_doubt() { PORT=$((port + 4)) SECOND=no-exec tools/neoset-history "$@" in-doubt -o jsonl 2>/dev/null | jq -c 'del(.age_s)'; }
 in_doubt --dir "$scratch/doubt" >"$scratch/doubt.jsonl"
 check "a journal has two open steps" test "$(wc -l <"$scratch/doubt.jsonl")" = 2
 check "and its extract the same" test "$(in_doubt)" = "$(cat "$scratch/doubt.jsonl")"
+serves "http://127.0.0.1:$((port + 4))/extract.db.gz?entry=0" && gzip -d <"$scratch/served.db" >"$scratch/covered.db"
+check "an extract has the coverage" test "$(sqlite3 "$scratch/covered.db" 'SELECT bytes FROM body')" = '{"run":1}'
 kill $!
 
 # Two problems overlap, and the first began 12 days before the range. The closing step keeps them out of the

@@ -50,9 +50,14 @@ is "it records a StatefulSet" 1 "$(wc -l <"$scratch/history")"
 RECORDED=$scratch/recorded/journal.db sandbox >"$scratch/elsewhere" <<'END'
 record() { "${NEOSET_BUILD:-build/gcc}/neoset-controller" --history-only --once --journal "$RECORDED" "$@" 2>&1; }
 record | grep -o 'another API server'
+sed -E 's/(name|cluster|user|context): kubesim/\1: other/' "$KUBECONFIG" >"$KUBECONFIG.other"
+record --kubeconfig "$KUBECONFIG.other" --context other | grep -o 'name that context'
 record --context "$(sed -n 's/^current-context: //p' "$KUBECONFIG")" | grep -o 'recorded the current state'
+sed -i s/127.0.0.1/localhost/ "$KUBECONFIG.other"
+record --kubeconfig "$KUBECONFIG.other" --context other | grep -o 'of context other'
 END
-is "a recorder changes servers only with --context" 'another API server recorded the current state' "$(xargs <"$scratch/elsewhere")"
+is "a recorder changes servers only with the recorded context or UIDs" \
+    'another API server name that context recorded the current state of context other' "$(xargs <"$scratch/elsewhere")"
 
 sandbox --faults late=600s,verb=create,resource=pods,dry=0 >"$scratch/refusal" <<'END'
 neosetctl apply -f deploy/example.yaml >&2

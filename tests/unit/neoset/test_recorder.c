@@ -4,6 +4,7 @@
 #include "cluster_scene.h"
 
 #include "control/manager/notice.h"
+#include "journal/reader.h"
 #include "journal/write/notes.h"
 #include "neoset/recorder/recorder.h"
 
@@ -117,6 +118,7 @@ SCENARIO(a_rollout_has_its_changes_its_tool_and_its_outages)
     assert_operations(CREATED ", rollout db:2 completed");
     assert_all(ROLLOUTS, "actor", "helm");
     assert_all(ROLLOUTS, "from", "db:1");
+    assert_all(ROLLOUTS, "controller_revision", field(STS, "status.updateRevision"));
     assert_all(DOWNS " AND operation", "reason", "Updating Updating Updating");
     assert_int_equal(entries("action = 'up' AND operation"), 3);
     assert_int_equal(entries("detail LIKE '%PASSWORD%'"), 1);
@@ -221,7 +223,9 @@ SCENARIO(a_partition_holds_a_rollout_through_a_recreation)
     create_statefulset("db:2", canary);
     assert_int_equal(entries("kind LIKE 'wait%' AND action = 'partition'"), 1);
     change("updateStrategy: {rollingUpdate: {partition: 0}}");
-    assert_operations(CREATED ", rollout db:2 completed, delete deleted completed, partition 0 completed");
+    assert_operations(CREATED
+                      ", rollout db:2 completed, delete deleted completed, edit pods adopted completed,"
+                      " partition 0 completed");
     assert_all("action = 'delete'", "orphans", "1");
     assert_all(DOWNS " AND operation", "reason", "Updating Updating Updating");
     assert_int_equal(entries("kind = 'wait_end' AND action = 'partition'"), 1);
@@ -248,7 +252,7 @@ SCENARIO(a_deletion_cancels_a_rollout_and_a_lost_volume_is_noted)
     create_statefulset("db:1", "");
     deploy("db:2", 120);
     assert_operations(CREATED ", rollout db:crash cancelled, delete deleted completed, " CREATED
-                              ", rollout db:2 completed");
+                              ", rollout db:1 completed, rollout db:2 completed");
     assert_string_equal(
         sql(cluster.scene,
             "SELECT count(DISTINCT detail ->> '$.volumes[0].uid') FROM entry WHERE name = 'db-0'"),
@@ -464,6 +468,137 @@ SCENARIO(a_pod_that_cannot_be_created_is_noted_without_the_events_text)
     assert_int_equal(entries("detail LIKE '%hunter%'"), 0);
 }
 
+SCENARIO(a_new_template_in_a_recreation_is_a_release)
+{
+    record_new_set("");
+    const char *const images[] = {"db:1", "db:2", "db:3"};
+    for (size_t i = 0; i < ARRAY_SIZE(images); i++) {
+        delete_object(STS);
+        run_for(600);
+        if (i == 2) {
+            kill_recorder();
+            record();
+        }
+        create_statefulset(images[i], "");
+    }
+    assert_all(ROLLOUTS, "from", "db:1 db:2");
+    assert_all(ROLLOUTS, "to", "db:2 db:3");
+    assert_nothing_is_open(cluster.scene);
+}
+
+SCENARIO(a_revision_that_is_created_again_is_no_release)
+{
+    record_new_set("");
+    delete_object(TEXT(APPS "/controllerrevisions/%s", field(STS, "status.updateRevision")));
+    change("replicas: 2");
+    assert_operations(CREATED ", scale 2 completed");
+    edit(PODS_PATH "/db-0", "{metadata: {finalizers: [example.com/hold]}}");
+    request("DELETE", STS, KUBE_JSON, "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Foreground}");
+    deploy("db:2", 60);
+    assert_int_equal(entries(ROLLOUTS), 0);
+}
+
+static void recreate_over_pods(const char *size, const char *cause)
+{
+    CLEANUP_JSON cJSON *set = sim_server_get(cluster.scene->server, STS);
+    const cJSON *claim = json_path(set, "spec", "volumeClaimTemplates", NULL)->child;
+    json_set_str(json_path(claim, "spec", "resources", "requests", NULL), "storage", size);
+    CLEANUP_FREE char *spec = json_print(json_get(set, "spec"));
+    orphan_pods();
+    create(APPS "/statefulsets", TEXT("{apiVersion: apps/v1, kind: StatefulSet, spec: %s,"
+                                      " metadata: {name: db, annotations: {kubernetes.io/change-cause: %s}}}",
+                                      spec, cause));
+    run_for(60);
+}
+
+SCENARIO(a_recreation_over_pods_takes_no_earlier_cause)
+{
+    record_new_set("");
+    edit(STS, "{metadata: {annotations: {kubernetes.io/change-cause: old}}}");
+    recreate_over_pods("2Gi", "old");
+    recreate_over_pods("2Gi", "old");
+    recreate_over_pods("3Gi", "new");
+    assert_all("action = 'edit'", "recreation", "- resize adoption resize");
+    assert_all("action = 'edit'", "cause", "old - - new");
+    assert_int_equal(entries(ROLLOUTS), 0);
+}
+
+SCENARIO(a_silent_connection_is_a_gap_from_its_last_event)
+{
+    fault(cluster.scene, "freeze=70s,verb=watch,times=0");
+    int64_t bookmark_us = env_wall_us(cluster.scene->world) + 60 * US_PER_S;
+    record();
+    kubesim_fault_clear(sim_server_kubesim(cluster.scene->server));
+    fault(cluster.scene, "503,verb=list,times=0;503,verb=watch,times=0");
+    run_for(200);
+    assert_int_equal(
+        entries(TEXT("action = 'gap' AND abs((detail ->> 'since_us') - %jd) < 1e6", bookmark_us)), 1);
+}
+
+static bool take_watched(void *context, const struct journal_run_record *run)
+{
+    *(int64_t *)context = run->watched_us;
+    return true;
+}
+
+/* 1 is the newest run. */
+static int64_t watched_by_run(int nth)
+{
+    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
+    int64_t watched_us = 0;
+    assert_int_equal(journal_reader_open(cluster.scene->files.path, &reader, NULL), 0);
+    assert_int_equal(journal_read_runs(reader, nth, take_watched, &watched_us, NULL), 0);
+    return watched_us;
+}
+
+SCENARIO(a_quiet_time_is_proven_without_entries_and_after_a_kill)
+{
+    record_new_set("");
+    long before = entries("1");
+    run_for(3600);
+    kill_recorder();
+    assert_int_equal(entries("1"), before);
+    int64_t watched_us = watched_by_run(1);
+    assert_in_range(env_wall_us(cluster.scene->world) - watched_us, 0, 75 * US_PER_S);
+    fault(cluster.scene, "403,verb=watch,times=0");
+    record();
+    run_for(600);
+    assert_int_equal(watched_by_run(1), 0);
+    assert_int_equal(watched_by_run(2), watched_us);
+}
+
+SCENARIO(neosets_that_cannot_be_watched_have_a_gap)
+{
+    cluster.scene->is_history_only = false;
+    start(cluster.scene);
+    run_for(600);
+    fault(cluster.scene, "401,verb=watch,times=0");
+    run_for(1200);
+    int64_t watched_us = watched_by_run(1);
+    assert_in_range(env_wall_us(cluster.scene->world) - watched_us, 600 * US_PER_S, 1275 * US_PER_S);
+    kubesim_fault_clear(sim_server_kubesim(cluster.scene->server));
+    run_for(120);
+    assert_all("action = 'gap'", "kind", "NeoSet");
+    assert_all("action = 'gap'", "since_us", TEXT("%jd", watched_us));
+}
+
+SCENARIO(a_neosets_rollout_is_left_to_its_controller)
+{
+    cluster.scene->is_history_only = false;
+    start_idle_set(cluster.scene, 1, 1);
+    set_image(cluster.scene, "mysql:unready");
+    run_for(60);
+    kill_recorder();
+    start(cluster.scene);
+    recorder_end_operations(cluster.scene->program.journal);
+    run_for(10);
+    kill_recorder();
+    record();
+    assert_string_equal(sql(cluster.scene, "SELECT group_concat(object || ' ' || coalesce(outcome, 'open'))"
+                                           " FROM operation WHERE kind = 'rollout'"),
+                        "NeoSet open");
+}
+
 static int draw(int bound)
 {
     return (int)env_sim_random_below(cluster.scene->world, (uint64_t)bound);
@@ -566,6 +701,13 @@ int main(void)
         TEST(no_event_is_written),
         TEST(a_controller_records_both_kinds_until_that_is_turned_off),
         TEST(a_pod_that_cannot_be_created_is_noted_without_the_events_text),
+        TEST(a_new_template_in_a_recreation_is_a_release),
+        TEST(a_revision_that_is_created_again_is_no_release),
+        TEST(a_recreation_over_pods_takes_no_earlier_cause),
+        TEST(a_silent_connection_is_a_gap_from_its_last_event),
+        TEST(a_quiet_time_is_proven_without_entries_and_after_a_kill),
+        TEST(neosets_that_cannot_be_watched_have_a_gap),
+        TEST(a_neosets_rollout_is_left_to_its_controller),
         TEST(random_changes_and_failovers_repeat_no_rollout_and_leave_none_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

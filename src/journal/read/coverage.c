@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "journal/coverage.h"
+
+#include "journal/read/internal.h"
+
+static void visit_coverage(void *context, sqlite3_stmt *statement)
+{
+    const char *text = (const char *)sqlite3_column_text(statement, 0) ?: "";
+    (void)json_parse(text, strlen(text), context, NULL);
+}
+
+int journal_read_coverage(struct journal_reader *reader, cJSON **ret, struct error **err)
+{
+    *ret = NULL;
+    struct query query = QUERY_INIT;
+    query_add(&query, COVERAGE_QUERY);
+    int result = query_run(reader, &query, visit_coverage, (void *)ret, err);
+    query_done(&query);
+    return result;
+}
+
+/* A Namespace can be recreated, so one equal UID outweighs another that differs. */
+enum cluster_match journal_compare_clusters(const cJSON *a, const cJSON *b)
+{
+    enum cluster_match match = CLUSTER_UNKNOWN;
+    const cJSON *uid = NULL;
+    cJSON_ArrayForEach (uid, a) {
+        const char *other = uid->string ? json_str(b, uid->string) : NULL;
+        if (other && match != CLUSTER_SAME)
+            match = str_equal(other, uid->valuestring) ? CLUSTER_SAME : CLUSTER_OTHER;
+    }
+    return match;
+}
