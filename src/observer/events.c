@@ -2,7 +2,8 @@
  *
  * Lists the Warning Events of pods that stay down or have restarted, and notes them. The API server has no
  * index for that, and reads all Events of the namespace each time. So the leader sends one list at a time,
- * and pauses longer after a slow one. */
+ * and pauses longer after a slow one. With hundreds of failing pods, that queue takes minutes, so the
+ * lists that a repair waits for have their own. */
 #include "observer/internal.h"
 
 #include "base/json_make.h"
@@ -14,6 +15,8 @@
 #define BACKOFF_MAX_US (600 * US_PER_S)
 /* Only an Event says why such a pod does not start. */
 #define BACKOFF_CREATING_US (60 * US_PER_S)
+/* After a failed list that a repair waits for. */
+#define RETRY_US (5 * US_PER_S)
 /* Events expire after this time, and their counts start again. */
 #define EVENT_TTL_US (3600 * US_PER_S)
 #define TIMEOUT_US (10 * US_PER_S)
@@ -29,23 +32,31 @@ struct event_reader {
     int64_t down_boot_us;
     int64_t listed_boot_us;
     int64_t backoff_us; /* 0 before the first list */
+    bool is_asked_for;  /* by the planner, since the last list that gave a result */
+    bool has_failed;    /* the last list gave none */
     bool is_down;
     bool is_creating;
     bool has_restarted;   /* since the last list */
     bool expects_restart; /* for a new image */
 };
 
+static void leave_lister(struct event_lister *lister, const struct subject *member)
+{
+    queue_remove(lister->schedule.queue, member->key);
+    if (lister->listing != member)
+        return;
+    lister->listing = NULL;
+    schedule_start(lister->observer, &lister->schedule, lister->next_boot_us);
+}
+
 void events_free(struct observer *observer, struct subject *member)
 {
     struct event_reader *reader = STEAL(member->events);
     if (!reader)
         return;
-    queue_remove(observer->lists.queue, member->key);
-    if (observer->listing == member) {
-        kube_call_cancel(manager_services(observer->manager)->client, &reader->call);
-        observer->listing = NULL;
-        schedule_start(observer, &observer->lists, observer->next_list_boot_us);
-    }
+    kube_call_cancel(manager_services(observer->manager)->client, &reader->call);
+    leave_lister(&observer->for_history, member);
+    leave_lister(&observer->for_repair, member);
     pod_warnings_done(&reader->warnings);
     json_delete(reader->noted);
     free(reader->uid);
@@ -65,13 +76,19 @@ static struct event_reader *reader_for(struct observer *observer, struct subject
 static void schedule_list(struct observer *observer, const struct subject *member)
 {
     const struct event_reader *reader = member->events;
-    queue_remove(observer->lists.queue, member->key);
+    if (reader->call)
+        return;
+    leave_lister(&observer->for_history, member);
+    leave_lister(&observer->for_repair, member);
     if (!reader->is_down && !reader->has_restarted)
         return;
     bool is_urgent = reader->is_creating && reader->warnings.status != WARNINGS_FORBIDDEN;
     int64_t backoff_us = is_urgent ? MIN(reader->backoff_us, BACKOFF_CREATING_US) : reader->backoff_us;
+    if (reader->is_asked_for && reader->has_failed)
+        backoff_us = RETRY_US;
+    struct event_lister *lister = reader->is_asked_for ? &observer->for_repair : &observer->for_history;
     int64_t due_us = reader->has_restarted ? 0 : reader->down_boot_us + DOWN_US;
-    schedule_add(observer, &observer->lists, member, MAX(due_us, reader->listed_boot_us + backoff_us));
+    schedule_add(observer, &lister->schedule, member, MAX(due_us, reader->listed_boot_us + backoff_us));
 }
 
 void events_follow(struct observer *observer, struct subject *member, const cJSON *before, const cJSON *after)
@@ -161,7 +178,7 @@ static void tell_owner(const struct observer *observer, const struct subject *me
     const struct workload *workload = member->workload;
     const struct source *source = &observer->sources[workload->kind];
     const struct pod_warnings *warnings = &member->events->warnings;
-    bool matters = warnings->status == WARNINGS_FORBIDDEN;
+    bool matters = member->events->is_asked_for || warnings->status == WARNINGS_FORBIDDEN;
     for (size_t i = 0; i < warnings->count; i++)
         matters |= warnings->items[i].missing != NULL;
     if (matters && source->warned)
@@ -172,8 +189,9 @@ static void tell_owner(const struct observer *observer, const struct subject *me
 /* After any error but a 403, the previous list stays. */
 static void listed(void *context, const struct kube_answer *response)
 {
-    struct observer *observer = context;
-    struct subject *member = STEAL(observer->listing);
+    struct event_lister *lister = context;
+    struct observer *observer = lister->observer;
+    struct subject *member = STEAL(lister->listing);
     struct event_reader *reader = member->events;
     int64_t now_us = env_boot_us(observer->env);
     reader->call = NULL;
@@ -188,44 +206,63 @@ static void listed(void *context, const struct kube_answer *response)
         reader->has_restarted = false;
         reader->backoff_us = BACKOFF_MAX_US;
     }
-    tell_owner(observer, member);
-    observer->next_list_boot_us += PAUSE_PER_DURATION * MIN(now_us - reader->listed_boot_us, TIMEOUT_US);
+    reader->has_failed = response->outcome != KUBE_OK && response->http != 403;
+    if (!reader->has_failed) {
+        tell_owner(observer, member);
+        reader->is_asked_for = false;
+    }
+    lister->next_boot_us += PAUSE_PER_DURATION * MIN(now_us - reader->listed_boot_us, TIMEOUT_US);
     schedule_list(observer, member);
-    schedule_start(observer, &observer->lists, observer->next_list_boot_us);
+    schedule_start(observer, &lister->schedule, lister->next_boot_us);
 }
 
-void events_list_due(void *context)
+static void list_due(struct event_lister *lister)
 {
-    struct observer *observer = context;
+    struct observer *observer = lister->observer;
     int64_t now_us = env_boot_us(observer->env);
-    observer->lists.timer = NULL;
-    if (observer->listing || !manager_may_reconcile(observer->manager))
+    lister->schedule.timer = NULL;
+    if (lister->listing || !manager_may_reconcile(observer->manager))
         return;
-    if (now_us >= observer->next_list_boot_us)
-        observer->listing = schedule_take(observer, &observer->lists);
-    if (!observer->listing) {
-        schedule_start(observer, &observer->lists, observer->next_list_boot_us);
+    if (now_us >= lister->next_boot_us)
+        lister->listing = schedule_take(observer, &lister->schedule);
+    if (!lister->listing) {
+        schedule_start(observer, &lister->schedule, lister->next_boot_us);
         return;
     }
-    struct event_reader *reader = observer->listing->events;
+    struct event_reader *reader = lister->listing->events;
     bool is_first = !reader->backoff_us || now_us - reader->listed_boot_us > 2 * BACKOFF_MAX_US;
     reader->backoff_us = is_first ? BACKOFF_MIN_US : MIN(2 * reader->backoff_us, BACKOFF_MAX_US);
     reader->listed_boot_us = now_us;
-    observer->next_list_boot_us = now_us + PAUSE_US;
-    const struct workload *workload = observer->listing->workload;
+    lister->next_boot_us = now_us + PAUSE_US;
+    const struct workload *workload = lister->listing->workload;
     BLAME_SCOPE(kube_object_ref_text(workload->kind, workload->namespace, workload->name));
     CLEANUP_FREE char *path = pod_warnings_path(workload->namespace, reader->uid);
-    reader->call = kube_get(manager_services(observer->manager)->client, path, TIMEOUT_US, listed, observer);
+    reader->call = kube_get(manager_services(observer->manager)->client, path, TIMEOUT_US, listed, lister);
 }
 
-const struct pod_warnings *observer_warnings(const struct observer *observer, const char *namespace,
+void events_list_for_history(void *context)
+{
+    struct observer *observer = context;
+    list_due(&observer->for_history);
+}
+
+void events_list_for_repair(void *context)
+{
+    struct observer *observer = context;
+    list_due(&observer->for_repair);
+}
+
+const struct pod_warnings *observer_warnings(struct observer *observer, const char *namespace,
                                              const char *name, const char *uid)
 {
     static const struct pod_warnings unread = {.status = WARNINGS_UNREAD};
     for (enum kube_resource kind = 0; kind < KUBE_RESOURCE_COUNT; kind++) {
         const struct subject *member = subject_find_member(observer, kind, namespace, name);
-        if (member && member->events && str_equal(member->events->uid, uid))
-            return &member->events->warnings;
+        if (!member || !member->events || !str_equal(member->events->uid, uid))
+            continue;
+        member->events->is_asked_for = true;
+        schedule_list(observer, member);
+        return &member->events->warnings;
     }
     return &unread;
 }

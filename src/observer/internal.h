@@ -51,6 +51,14 @@ struct schedule {
     env_callback *run; /* gets the observer */
 };
 
+/* Sends lists of Events, one at a time. */
+struct event_lister {
+    struct observer *observer;
+    struct schedule schedule;
+    struct subject *listing; /* whose Events are being listed, or NULL */
+    int64_t next_boot_us;
+};
+
 struct observer {
     struct manager *manager;
     struct env *env;
@@ -60,9 +68,7 @@ struct observer {
     struct subject *subjects;
     struct claim *claims;
     struct schedule notes;
-    struct schedule lists;
-    struct subject *listing; /* whose Events are being listed, or NULL */
-    int64_t next_list_boot_us;
+    struct event_lister for_history, for_repair;
 };
 
 /* subjects.c */
@@ -101,6 +107,7 @@ void notes_restore(struct observer *observer, enum kube_resource kind);
 /* Call for each version of a member's pod, also if its state is unchanged. */
 void events_follow(struct observer *observer, struct subject *member, const cJSON *before,
                    const cJSON *after);
-void events_list_due(void *context);
+void events_list_for_history(void *context);
+void events_list_for_repair(void *context);
 void events_restore(struct observer *observer, struct subject *member, const cJSON *detail);
 void events_free(struct observer *observer, struct subject *member);

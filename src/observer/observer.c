@@ -9,7 +9,8 @@ static void resume(void *context)
     for (const struct subject *each = observer->subjects; each; each = each->hh.next)
         if (each->series.pending || !each->series.note_seq)
             schedule_add(observer, &observer->notes, each, 0);
-    schedule_start(observer, &observer->lists, 0);
+    schedule_start(observer, &observer->for_history.schedule, 0);
+    schedule_start(observer, &observer->for_repair.schedule, 0);
 }
 
 static void observer_free(void *context)
@@ -23,9 +24,11 @@ static void observer_free(void *context)
     }
     objects_free(observer);
     env_timer_cancel(observer->env, &observer->notes.timer);
-    env_timer_cancel(observer->env, &observer->lists.timer);
+    env_timer_cancel(observer->env, &observer->for_history.schedule.timer);
+    env_timer_cancel(observer->env, &observer->for_repair.schedule.timer);
     queue_free(observer->notes.queue);
-    queue_free(observer->lists.queue);
+    queue_free(observer->for_history.schedule.queue);
+    queue_free(observer->for_repair.schedule.queue);
     free(observer);
 }
 
@@ -39,11 +42,15 @@ struct observer *observer_add(struct manager *manager)
     };
     const struct manager_services *services = manager_services(manager);
     struct observer *observer = xmalloc(sizeof(*observer));
-    *observer = (struct observer){.manager = manager,
-                                  .env = services->env,
-                                  .journal = services->journal,
-                                  .notes = {.queue = queue_make(), .run = notes_write_due},
-                                  .lists = {.queue = queue_make(), .run = events_list_due}};
+    *observer = (struct observer){
+        .manager = manager,
+        .env = services->env,
+        .journal = services->journal,
+        .notes = {.queue = queue_make(), .run = notes_write_due},
+        .for_history = {.observer = observer,
+                        .schedule = {.queue = queue_make(), .run = events_list_for_history}},
+        .for_repair = {.observer = observer,
+                       .schedule = {.queue = queue_make(), .run = events_list_for_repair}}};
     journal_on_pruning(observer->journal, notes_repeat_pruned, observer);
     manager_add(manager, &ops, observer);
     return observer;

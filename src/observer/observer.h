@@ -11,7 +11,7 @@ struct observer;
 
 /* One for each set of watches, before the reconciler that runs them. The manager frees it. */
 struct observer *observer_add(struct manager *manager);
-/* The Events of one of this workload's pods name a missing object, or may not be listed. */
+/* The Events of one of this workload's pods were asked for, name a missing object, or may not be listed. */
 typedef void observer_warned(void *context, const struct kube_ref *workload);
 /* Observes this kind of workload, and reads what earlier runs noted about it. Call it before any watch
  * starts. warned may be NULL. */
@@ -25,6 +25,7 @@ void observer_list_end(struct observer *observer, enum kube_resource resource);
 void observer_take(struct observer *observer, enum kube_resource resource, const cJSON *object);
 void observer_drop(struct observer *observer, enum kube_resource resource, const cJSON *last_state);
 
-/* The last list of a pod's Warning Events. Never NULL; valid until the event loop runs again. */
-const struct pod_warnings *observer_warnings(const struct observer *observer, const char *namespace,
+/* The last list of a pod's Warning Events. Never NULL; valid until the event loop runs again.
+ * After this call, the pod's next list does not queue behind those that only the history needs. */
+const struct pod_warnings *observer_warnings(struct observer *observer, const char *namespace,
                                              const char *name, const char *uid);

@@ -27,14 +27,21 @@ static char *name_between(const char *text, const char *prefix, const char *suff
     return is_name ? xstrndup(name, length) : NULL;
 }
 
+/* The kubelet's watch cache names the kind in the singular. With another
+ * configMapAndSecretChangeDetectionStrategy, the kubelet quotes the API server, which uses the plural.
+ * "not registered" and "failed to sync" are about the kubelet's cache, and also appear for an object that
+ * exists. */
 char *pod_warnings_next_missing(const char **message)
 {
     static const struct {
         const char *prefix, *kind;
     } kinds[] = {
         {"configmap \"", "ConfigMap"},
+        {"configmaps \"", "ConfigMap"},
         {"secret \"", "Secret"},
+        {"secrets \"", "Secret"},
         {"persistentvolumeclaim \"", "PersistentVolumeClaim"},
+        {"persistentvolumeclaims \"", "PersistentVolumeClaim"},
         {"serviceaccounts \"", "ServiceAccount"},
     };
     while (*message && **message) {

@@ -488,7 +488,7 @@ static struct observer *observe_statefulset(void)
 SCENARIO(a_statefulset_is_observed_without_the_permission_for_events)
 {
     fault(cluster.scene, "403,verb=list,resource=events,times=0");
-    const struct observer *observer = observe_statefulset();
+    struct observer *observer = observe_statefulset();
     assert_int_equal(observer_warnings(observer, "default", "mysql-1", uid_of(POD))->status, WARNINGS_UNREAD);
     run_for(200);
     assert_string_equal(all(MEMBER, "owner"), "StatefulSet/mysql");
@@ -496,6 +496,16 @@ SCENARIO(a_statefulset_is_observed_without_the_permission_for_events)
     assert_int_equal(observer_warnings(observer, "default", "mysql-1", uid_of(POD))->status,
                      WARNINGS_FORBIDDEN);
     assert_int_equal(event_lists, 1);
+}
+
+SCENARIO(a_failed_list_that_was_asked_for_is_retried_soon)
+{
+    fault(cluster.scene, "500,verb=list,resource=events,times=2");
+    struct observer *observer = observe_statefulset();
+    assert_int_equal(observer_warnings(observer, "default", "mysql-1", uid_of(POD))->status, WARNINGS_UNREAD);
+    run_for(45);
+    assert_int_equal(observer_warnings(observer, "default", "mysql-1", uid_of(POD))->status, WARNINGS_READ);
+    assert_int_equal(event_lists, 3);
 }
 
 SCENARIO(changes_that_arrive_late_keep_their_time)
@@ -631,6 +641,26 @@ static void only_a_known_phrase_of_a_message_is_kept(void **state)
     pod_warnings_done(&warnings);
 }
 
+static void each_wording_of_a_missing_object_is_read(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {
+        {"configmap \"a\" not found", "ConfigMap/a"},
+        {"configmaps \"a\" not found", "ConfigMap/a"},
+        {"secret \"a\" not found", "Secret/a"},
+        {"secrets \"a\" not found", "Secret/a"},
+        {"persistentvolumeclaims \"a\" not found", "PersistentVolumeClaim/a"},
+        {"configmaps \"a\" is forbidden", ""},
+        {"object \"default\"/\"a\" not registered", ""},
+        {"failed to sync configmap cache", ""},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const char *message = rows[i][0];
+        CLEANUP_FREE char *found = pod_warnings_next_missing(&message);
+        assert_string_equal(found ?: "", rows[i][1]);
+    }
+}
+
 static void a_long_pull_error_keeps_its_cause_but_not_the_end_of_a_url(void **state)
 {
     (void)state;
@@ -669,10 +699,12 @@ int main(void)
         TEST(retention_keeps_the_current_state),
         TEST(a_probes_numbers_are_recorded_and_its_text_is_not),
         TEST(a_statefulset_is_observed_without_the_permission_for_events),
+        TEST(a_failed_list_that_was_asked_for_is_retried_soon),
         TEST(changes_that_arrive_late_keep_their_time),
         TEST(a_restart_dates_from_its_start_and_a_deletion_from_its_first_request),
         TEST(the_extract_of_another_namespace_does_not_grow),
         cmocka_unit_test(only_a_known_phrase_of_a_message_is_kept),
+        cmocka_unit_test(each_wording_of_a_missing_object_is_read),
         cmocka_unit_test(a_long_pull_error_keeps_its_cause_but_not_the_end_of_a_url),
         cmocka_unit_test(a_state_has_a_limited_number_of_containers),
         cmocka_unit_test(a_flood_of_warnings_does_not_block_the_controller),

@@ -66,13 +66,25 @@ static bool note_guess(struct plan *plan, struct slot *slot)
     return true;
 }
 
+/* Otherwise the pod's Events decide nothing, and asking for them would delay another pod's repair. */
+static bool template_drops_config(const struct plan *plan, const struct slot *slot)
+{
+    CLEANUP_JSON cJSON *needed = template_required_config(slot->revision->template_text);
+    CLEANUP_JSON cJSON *kept = template_required_config(plan->update_revision->template_text);
+    const cJSON *name = NULL;
+    cJSON_ArrayForEach (name, needed)
+        if (!json_has_str(kept, name->valuestring))
+            return true;
+    return false;
+}
+
 /* Sets missing_config, and returns whether that is certain enough to act on. */
 static bool find_missing_config(struct plan *plan, struct slot *slot)
 {
     const struct neoset_snapshot *snapshot = plan->snapshot;
     if (has_proof_in_status(plan, slot))
         return true;
-    if (!slot->pod->lacks_sandbox || !snapshot->warnings)
+    if (!slot->pod->lacks_sandbox || !snapshot->warnings || !template_drops_config(plan, slot))
         return false;
     const struct pod_warnings *warnings = snapshot->warnings(snapshot->context, slot->pod);
     if (warnings->status == WARNINGS_FORBIDDEN)
