@@ -51,6 +51,8 @@ int replace_read(struct replace *replace, struct error **err)
     if (node)
         (void)ctl_get_node(server, node, &replace->node);
     set_view_make(replace->object, &replace->set);
+    if (replacement_inherit_sizes(replace->object))
+        replace->set.is_shrink_refused = false;
     replace->set.away = replace->leader.away;
     int64_t now_us = kube_client_server_us(server->client);
     standings_make(replace->object, replace->pods, NULL, now_us, &replace->standings);

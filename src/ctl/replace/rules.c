@@ -5,7 +5,9 @@
 #include "neoset/client/view_database.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/observed/budget.h"
+#include "neoset/model/rules/inherited_size.h"
 #include "neoset/model/rules/selector.h"
+#include "volume/earlier.h"
 
 static const cJSON *templates_of(const cJSON *object)
 {
@@ -60,6 +62,28 @@ int replacement_compare_sizes(const cJSON *a, const cJSON *b)
     (void)quantity_read(a, &left, &left_text, NULL);
     (void)quantity_read(b, &right, &right_text, NULL);
     return quantity_compare(&left, &right);
+}
+
+bool replacement_inherit_sizes(cJSON *object)
+{
+    if (json_bool_or(json_get(object, "spec"), "newVolumesMayBeSmaller", false))
+        return false;
+    const char *adopted = kube_object_annotation(object, EARLIER_ADOPTED_ANNOTATION);
+    bool inherits = false, stays_below = false;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, templates_of(object)) {
+        const char *name = kube_object_name(template);
+        const cJSON *accepted = json_path(object, "status", "acceptedStorage", name, NULL);
+        struct quantity value;
+        CLEANUP_FREE char *request = NULL;
+        (void)quantity_read(request_of(template), &value, &request, NULL);
+        CLEANUP_FREE char *size = inherited_size(adopted, name, request, cJSON_GetStringValue(accepted));
+        if (size)
+            json_set_str(json_path(template, "spec", "resources", "requests", NULL), "storage", size);
+        inherits |= size != NULL;
+        stays_below |= replacement_compare_sizes(request_of(template), accepted) < 0;
+    }
+    return inherits && !stays_below;
 }
 
 bool replacement_claim_differs(const cJSON *claim, const cJSON *template)
@@ -136,10 +160,12 @@ static char *attributes_command(const struct set_view *set, const cJSON *claim, 
 
 cJSON *replacement_differences(const struct set_view *set, const cJSON *object, const cJSON *claims)
 {
+    CLEANUP_JSON cJSON *effective = json_copy(object);
+    (void)replacement_inherit_sizes(effective);
     cJSON *differences = json_new_array();
     const cJSON *claim = NULL, *template = NULL;
     cJSON_ArrayForEach (claim, claims) {
-        cJSON_ArrayForEach (template, templates_of(object)) {
+        cJSON_ArrayForEach (template, templates_of(effective)) {
             const char *pod = pod_of_claim(set, claim, template), *attributes = attributes_of(template);
             if (!pod)
                 continue;

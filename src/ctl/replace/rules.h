@@ -33,6 +33,9 @@ bool replacement_counts_as_down(const struct replacement *replacement);
 
 /* Compares two quantities. A missing or invalid one counts as 0. */
 int replacement_compare_sizes(const cJSON *a, const cJSON *b);
+/* Gives each claim template of a NeoSet its inherited_size(), which is what a new PVC gets. True if only
+ * those templates requested less than their accepted size. */
+bool replacement_inherit_sizes(cJSON *object);
 /* "class slow, 4Gi", for a PVC or a claim template. */
 char *replacement_describe_claim(const cJSON *claim);
 /* The PVC has another StorageClass or storage request. A template without a class accepts any. */

@@ -80,6 +80,10 @@ static void only_the_pod_and_its_pvcs_are_deleted(void **state)
 }
 
 #define PREVIEW "run replace db-1 --dry-run"
+#define ADOPTED(spec, accepted)                                                                              \
+    "from get neoset: respond metadata: {annotations: {apps.neo.io/adopted-volume-sizes: "                   \
+    "'data=1Gi,data=3Gi'}}, spec: {" spec "}, status: {acceptedStorage: {" accepted                          \
+    "}, conditions: [{type: VolumesConverged, status: 'False', reason: ShrinkRefused}]};"
 #define OVER_QUOTA "from dry create pvc: reject 403 exceeded quota: q;"
 
 static void nothing_is_deleted_that_cannot_be_recreated(void **state)
@@ -98,6 +102,9 @@ static void nothing_is_deleted_that_cannot_be_recreated(void **state)
          "!Ready does not show"},
         {"from dry create pvc: respond spec: {storageClassName: other};" REPLACE, REFUSED, "",
          "(class other|no StorageClass other|!evict|!warning"},
+        {ADOPTED("", "data: 3Gi") PREVIEW, DONE, "", "create   PVC data-db-1 (class std, 3Gi)"},
+        {ADOPTED("", "data: 3Gi, log: 2Gi") PREVIEW, REFUSED, "", "would get the old size"},
+        {ADOPTED("newVolumesMayBeSmaller: true", "data: 3Gi") PREVIEW, REFUSED, "", "would get the old size"},
         /* The old PVC makes room for an equal one. */
         {OVER_QUOTA PREVIEW, DONE, "", "create   PVC log-db-1 (class std, 1Gi)"},
         {OVER_QUOTA "from list pvc: respond spec: {storageClassName: old};" REPLACE, ERROR_FORBIDDEN, "",

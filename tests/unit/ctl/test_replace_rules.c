@@ -340,6 +340,9 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
         "[{'name':'data-db-0','pod':'db-0','has':'class slow, 5Gi','template':'class slow, 4Gi'}]");
     assert_differences("'claims.0.spec.volumeAttributesClassName':'gold'", "[]");
     assert_differences("'set.spec.volumeClaimTemplates.0.spec.volumeAttributesClassName':''", "[]");
+    assert_differences("'set.metadata.annotations':{'apps.neo.io/adopted-volume-sizes':'data=1Gi,data=4Gi'},"
+                       "'set.spec.volumeClaimTemplates.0.spec.resources.requests.storage':'2Gi'",
+                       "[]");
     assert_differences(TOO_SMALL "," CAPACITY("4Gi"), "[]");
     assert_differences(TOO_SMALL "," CAPACITY("3Gi"), LAST_HAS("class slow, 1Gi"));
     assert_differences(TOO_SMALL "," CAPACITY("4Gi") "," OLD_CLASS, LAST_HAS("class old, 1Gi"));

@@ -525,6 +525,54 @@ static void only_a_size_that_was_replaced_is_an_earlier_one(void **state)
     assert_string_equal(fake_text(fake, "earlierStorage"), "data=1Gi");
 }
 
+/* Adopted with a claim template of 1Gi and volumes of 50Gi, of which none is left. */
+static struct fake *make_adopted(void)
+{
+    struct fake *fake = fake_make(1, "db:1");
+    json_set_str(json_ensure_object(json_get(fake->set, "metadata"), "annotations"),
+                 "apps.neo.io/adopted-volume-sizes", "data=1Gi,data=50Gi");
+    fake_edit(fake, smaller, "volumeClaimTemplates", NULL);
+    fake_run(fake, 8);
+    assert_string_equal(request(fake, "data-db-0"), "50Gi");
+    return fake;
+}
+
+static void a_raise_below_the_adopted_size_is_no_shrink(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_adopted();
+    bind_all(fake, "50Gi");
+    declare(fake, "500Mi");
+    assert_true(fake_condition_is(fake, "Stalled", "True"));
+    declare(fake, "10Gi");
+    assert_true(fake_condition_is(fake, "Ready", "True"));
+    assert_non_null(strstr(volumes_message(fake), "new PVCs get 50Gi"));
+    declare(fake, "60Gi");
+    bind_all(fake, "60Gi");
+    declare(fake, "20Gi");
+    assert_true(fake_condition_is(fake, "Stalled", "True"));
+    declare(fake, "10Gi");
+    assert_true(fake_condition_is(fake, "Ready", "True"));
+    assert_non_null(strstr(volumes_message(fake), "keeps 60Gi"));
+}
+
+static void only_the_adopted_size_outlasts_the_volumes_until_it_is_dropped(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_adopted();
+    declare(fake, "600Gi");
+    declare(fake, "1Gi");
+    fake_scale(fake, 2);
+    fake_run(fake, 12);
+    assert_string_equal(request(fake, "data-db-1"), "50Gi");
+    fake_edit(fake, "true", "newVolumesMayBeSmaller", NULL);
+    fake_settle(fake);
+    fake_edit(fake, "false", "newVolumesMayBeSmaller", NULL);
+    fake_scale(fake, 3);
+    fake_run(fake, 12);
+    assert_string_equal(request(fake, "data-db-2"), "1Gi");
+}
+
 static void a_rejected_request_awaits_no_driver(void **state)
 {
     (void)state;
@@ -575,6 +623,8 @@ int main(void)
         cmocka_unit_test(a_claim_without_a_pod_is_not_expanded_beside_a_statefulset_of_the_same_name),
         cmocka_unit_test(a_missing_pod_is_no_proof_that_a_claim_is_ours),
         cmocka_unit_test(only_a_size_that_was_replaced_is_an_earlier_one),
+        cmocka_unit_test(a_raise_below_the_adopted_size_is_no_shrink),
+        cmocka_unit_test(only_the_adopted_size_outlasts_the_volumes_until_it_is_dropped),
         cmocka_unit_test(a_rejected_request_awaits_no_driver),
         cmocka_unit_test(a_claim_of_no_template_is_not_written),
     };

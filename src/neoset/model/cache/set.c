@@ -208,6 +208,7 @@ static void read_sizes(struct cached_set *cached, const cJSON *status, const cJS
         accepted = inherited = earlier_sizes_latest(adopted);
     cached->accepted_sizes = cJSON_IsObject(accepted) ? json_print(accepted) : NULL;
     cached->earlier_sizes = xstrdup_or_null(json_str(status, "earlierStorage") ?: adopted);
+    cached->adopted_sizes = xstrdup_or_null(adopted);
 }
 
 /* --- the object ----------------------------------------------------------------------------------------- */
@@ -256,7 +257,7 @@ static void forget_changing(struct cached_set *cached)
     char **const texts[] = {&cached->version,        &cached->summary,       &cached->conditions,
                             &cached->last_update,    &cached->failed_pod,    &cached->refusal,
                             &cached->accepted_sizes, &cached->earlier_sizes, &cached->release,
-                            &cached->undo_mark,      &cached->skip_mark};
+                            &cached->undo_mark,      &cached->skip_mark,     &cached->adopted_sizes};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         str_replace(texts[i], NULL);
     json_delete(STEAL(cached->completed_revisions));

@@ -7,6 +7,7 @@
  * NeoSet stays Ready. */
 #include "neoset/plan/act/act.h"
 
+#include "neoset/model/rules/inherited_size.h"
 #include "volume/decide/quota.h"
 #include "volume/earlier.h"
 
@@ -25,6 +26,7 @@ struct claims {
     const char *accepted;                  /* the size in acceptedStorage, or NULL */
     const char *reached;                   /* the largest volume size that the template has or had, or NULL */
     bool lacks_accepted;                   /* a volume is smaller than `accepted` */
+    bool inherits;                         /* new PVCs get its inherited_size() */
     bool is_refused;                       /* its size is below one of its volumes, and no earlier one */
 };
 
@@ -161,6 +163,12 @@ static void observe_claim(struct volumes *volumes, const struct cached_claim *cl
         volumes->waiting = first_by_name(volumes->waiting, claim);
 }
 
+static void remember_size(struct plan *plan, const struct claims *claims, const char *size)
+{
+    CLEANUP_FREE char *known = plan->earlier_sizes;
+    plan->earlier_sizes = earlier_sizes_add(known, claims->template->name, size);
+}
+
 /* Only the template's own sizes tell a shrink from a PVC that someone expanded directly. */
 static void accept_sizes(struct volumes *volumes)
 {
@@ -172,7 +180,14 @@ static void accept_sizes(struct volumes *volumes)
         const char *size = claims->template->size;
         const char *before = claims->accepted;
         const char *least = claims->lacks_accepted ? claims->reached : before;
-        if (least && claims->largest && compare_sizes(size, least) < 0 &&
+        CLEANUP_FREE char *inherited =
+            inherited_size(plan->set->adopted_sizes, claims->template->name, size, before);
+        claims->inherits = inherited && (!claims->largest || compare_sizes(least, inherited) <= 0);
+        if (claims->inherits) {
+            least = inherited;
+            remember_size(plan, claims, size);
+        }
+        if (least && (claims->largest || claims->inherits) && compare_sizes(size, least) < 0 &&
             !plan->spec->new_volumes_may_be_smaller) {
             claims->is_refused = !earlier_sizes_include(plan->earlier_sizes, claims->template->name, size);
             if (claims->is_refused)
@@ -181,10 +196,8 @@ static void accept_sizes(struct volumes *volumes)
                 volumes->rolled_back = claims;
             size = least;
         }
-        if (before && compare_sizes(size, before) != 0) {
-            CLEANUP_FREE char *known = plan->earlier_sizes;
-            plan->earlier_sizes = earlier_sizes_add(known, claims->template->name, before);
-        }
+        if (before && compare_sizes(size, before) != 0)
+            remember_size(plan, claims, before);
         if (size)
             json_set_str(plan->accepted_sizes, claims->template->name, size);
     }
@@ -510,11 +523,17 @@ static void report_shrink(struct plan *plan, const struct claims *claims)
     set_refused_claim(plan, claims->largest);
 }
 
-static void report_rollback(struct plan *plan, const struct claim_template *template)
+static void report_rollback(struct plan *plan, const struct claims *claims)
 {
-    set_condition(plan, NEOSET_SHRINK_REFUSED, MESSAGE_NOTHING,
-                  earlier_sizes_warning(template->name, template->size,
-                                        json_str(plan->accepted_sizes, template->name)));
+    const struct claim_template *template = claims->template;
+    const char *kept = json_str(plan->accepted_sizes, template->name);
+    set_condition(
+        plan, NEOSET_SHRINK_REFUSED, MESSAGE_NOTHING,
+        claims->inherits
+            ? xasprintf("claim template %s requests %s, but new PVCs get %s, as under the adopted "
+                        "StatefulSet. Request that size, or set spec.newVolumesMayBeSmaller to drop it",
+                        template->name, template->size, kept)
+            : earlier_sizes_warning(template->name, template->size, kept));
     plan->keeps_volumes = true;
     if (!strstr(plan->set->conditions ?: "", plan->volumes_text))
         plan_event(plan, -1, true, EARLIER_SIZE_REASON, NULL, "%s", plan->volumes_text);
@@ -590,7 +609,7 @@ static void report_progress(struct volumes *volumes, bool is_stalled)
         set_condition(plan, "Resizing", MESSAGE_CREATING,
                       xasprintf("%s; %s: %s", progress, claim->name, state));
     } else if (volumes->rolled_back) {
-        report_rollback(plan, volumes->rolled_back->template);
+        report_rollback(plan, volumes->rolled_back);
     } else {
         report_idle(volumes, progress);
     }
