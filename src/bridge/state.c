@@ -3,6 +3,7 @@
 
 #include "base/time_text.h"
 #include "kube/object.h"
+#include "neoset/client/skip_events.h"
 #include "neoset/client/view.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/turn.h"
@@ -26,6 +27,11 @@ void bridge_state_start(struct bridge_state *state, struct env *env, struct kube
     spec.resource = KUBE_POD;
     spec.label_selector = KUBE_REVISION_LABEL;
     bridge_cache_start(&state->pods, client, &spec);
+    spec = (struct kube_watch_spec){
+        .resource = KUBE_EVENT, .namespace = namespace, .field_selector = SKIP_EVENTS_SKIPS};
+    bridge_cache_start(&state->skips, client, &spec);
+    spec.field_selector = SKIP_EVENTS_RETRIES;
+    bridge_cache_start(&state->retries, client, &spec);
 }
 
 void bridge_state_stop(struct bridge_state *state)
@@ -33,6 +39,8 @@ void bridge_state_stop(struct bridge_state *state)
     bridge_cache_stop(&state->releases);
     bridge_cache_stop(&state->sets);
     bridge_cache_stop(&state->pods);
+    bridge_cache_stop(&state->skips);
+    bridge_cache_stop(&state->retries);
     free(state->document);
     free(state->etag);
 }
@@ -97,6 +105,20 @@ static void add_wait(cJSON *row, const struct set_view *set, const cJSON *object
     json_add_bool(row, "blocked", set->database_wait && !ends_unaided);
 }
 
+/* The status of a skipped NeoSet is stale, and may still say Ready. */
+static void mark_if_skipped(cJSON *row, const struct bridge_state *state, const struct set_view *set)
+{
+    const char *message = skip_events_message(
+        json_get(state->skips.groups, set->namespace), json_get(state->retries.groups, set->namespace),
+        &(struct kube_ref){KUBE_NEOSET, set->namespace, set->name}, kube_client_server_us(state->client));
+    if (!message)
+        return;
+    json_set_str(row, "reason", SKIPPED_REASON);
+    json_set_str(row, "message", message);
+    json_set_item(row, "stalled", cJSON_CreateTrue());
+    json_set_item(row, "waited_minutes", cJSON_CreateNumber(-1));
+}
+
 static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
 {
     struct set_view set;
@@ -117,6 +139,7 @@ static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
     json_add_int64(row, "ready", set.ready);
     json_add_int64(row, "updated", set.updated);
     add_wait(row, &set, object, kube_client_server_us(state->client));
+    mark_if_skipped(row, state, &set);
     cJSON *rows = json_add_array(row, "pods");
     /* Pods that cannot be listed must not appear as missing. */
     if (!str_equal(state->pods.state, "live") && !state->pods.groups->child)
@@ -153,7 +176,8 @@ static void add_list(cJSON *document, const char *key, const struct bridge_state
 
 void bridge_state_refresh(struct bridge_state *state)
 {
-    uint64_t changes = state->releases.changes + state->sets.changes + state->pods.changes;
+    uint64_t changes = state->releases.changes + state->sets.changes + state->pods.changes +
+                       state->skips.changes + state->retries.changes;
     int64_t now_us = env_boot_us(state->env);
     if (state->document && changes == state->changes && now_us - state->built_us < DOCUMENT_AGE_MAX_US)
         return;

@@ -11,7 +11,8 @@ struct bridge_state {
     const char *cluster, *namespace;
     bool has_journal; /* rows link to their postmortems */
     struct bridge_cache releases, sets, pods;
-    char *document, *etag; /* as of the last refresh */
+    struct bridge_cache skips, retries; /* Events; see neoset/client/skip_events.h */
+    char *document, *etag;              /* as of the last refresh */
     uint64_t changes, revision;
     int64_t built_us;
 };

@@ -107,7 +107,8 @@ static int run_get(struct program *program, struct error **err)
     }
     CLEANUP_JSON cJSON *failures =
         program->look.format == SHEET_SHORT ? ctl_read_failures(server, objects) : NULL;
-    int64_t rows = ctl_report_sets(&program->out, &program->look, objects, failures,
+    CLEANUP_JSON cJSON *skipped = ctl_read_skipped_sets(server, objects);
+    int64_t rows = ctl_report_sets(&program->out, &program->look, objects, failures, skipped,
                                    kube_client_server_us(server->client), server->all_namespaces);
     CLEANUP_FREE char *warning = rows > 0 ? ctl_leader_warning(server, objects) : NULL;
     if (warning)

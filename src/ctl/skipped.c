@@ -2,39 +2,53 @@
 #include "ctl/skipped.h"
 
 #include "cli/hint.h"
-#include "control/manager/skipped.h"
 #include "ctl/status/report.h"
 #include "kube/object.h"
-#include "volume/expansion.h"
+#include "neoset/client/skip_events.h"
 
-/* An older Event is from a replica that no longer leads. */
-#define EVENT_HOLDS_US (2 * SKIPPED_REPEAT_US)
 /* The report itself must not wait twice for a server that does not respond. */
 #define READ_TIMEOUT_US (3 * US_PER_S)
 
-char *ctl_read_skipped(struct ctl_server *server, const struct kube_ref *object)
+/* An EventList, or NULL. */
+static cJSON *list_events(struct ctl_server *server, const char *namespace, const char *selector)
 {
-    CLEANUP_FREE char *path = kube_path(KUBE_EVENT, object->namespace, NULL, NULL);
-    CLEANUP_FREE char *selector = xasprintf("involvedObject.kind=%s,involvedObject.name=%s",
-                                            kube_resource_id(object->resource), object->name);
+    CLEANUP_FREE char *path = kube_path(KUBE_EVENT, namespace, NULL, NULL);
     kube_path_add_query(&path, "fieldSelector", selector);
-    CLEANUP_JSON cJSON *events = NULL;
+    cJSON *events = NULL;
     int64_t timeout_us = server->timeout_us;
     server->timeout_us = MIN(timeout_us, READ_TIMEOUT_US);
     (void)ctl_get(server, path, "Events", &events, NULL);
     server->timeout_us = timeout_us;
-    int64_t newest_us = kube_client_server_us(server->client) - EVENT_HOLDS_US;
-    const char *message = NULL;
-    const cJSON *event = NULL;
-    cJSON_ArrayForEach (event, json_get(events, "items")) {
-        const char *reason = json_str(event, "reason");
-        bool is_end = str_equal(reason, SKIPPED_END_REASON);
-        if ((is_end || str_equal(reason, SKIPPED_REASON)) && growth_event_us(event) > newest_us) {
-            newest_us = growth_event_us(event);
-            message = is_end ? NULL : json_str(event, "message");
-        }
+    return events;
+}
+
+char *ctl_read_skipped(struct ctl_server *server, const struct kube_ref *object)
+{
+    CLEANUP_FREE char *selector = xasprintf("involvedObject.kind=%s,involvedObject.name=%s",
+                                            kube_resource_id(object->resource), object->name);
+    CLEANUP_JSON cJSON *list = list_events(server, object->namespace, selector);
+    const cJSON *events = json_get(list, "items");
+    return xstrdup_or_null(
+        skip_events_message(events, events, object, kube_client_server_us(server->client)));
+}
+
+cJSON *ctl_read_skipped_sets(struct ctl_server *server, const cJSON *sets)
+{
+    const char *namespace = server->all_namespaces ? NULL : server->namespace;
+    CLEANUP_JSON cJSON *skips = sets->child ? list_events(server, namespace, SKIP_EVENTS_SKIPS) : NULL;
+    if (cJSON_GetArraySize(json_get(skips, "items")) == 0)
+        return NULL;
+    CLEANUP_JSON cJSON *retries = list_events(server, namespace, SKIP_EVENTS_RETRIES);
+    cJSON *messages = json_new_object();
+    const cJSON *set = NULL;
+    cJSON_ArrayForEach (set, sets) {
+        struct kube_ref object = {KUBE_NEOSET, kube_object_namespace(set), kube_object_name(set)};
+        const char *message = skip_events_message(json_get(skips, "items"), json_get(retries, "items"),
+                                                  &object, kube_client_server_us(server->client));
+        if (message && kube_object_uid(set))
+            json_set_str(messages, kube_object_uid(set), message);
     }
-    return xstrdup_or_null(message);
+    return messages;
 }
 
 void ctl_report_skipped(struct out *out, const struct sheet_look *look, const struct kube_ref *object,

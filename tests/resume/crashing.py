@@ -28,6 +28,7 @@ class Scene:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.journal, self.bug = cluster, cluster.home / "journal.db", cluster.folder / "bug"
         self.launcher: list[str] = []
+        self.retries_unchanged = False  # or a retry would crash the controller in the middle of a slow cell
         self.variables: dict[str, Any] = {}
 
     def deploy(self, name: str, kind: str = "NeoSet", image: str = "db:1", **spec: Any) -> None:
@@ -52,6 +53,11 @@ class Scene:
     def annotate(self, kind: str, name: str) -> None:
         self.cluster.patch(kind, name, {"metadata": {"annotations": {"edited": str(time.time())}}})
 
+    def rewrite_counts(self, **fields: int) -> None:
+        counts = Path(f"{self.journal}.skipped")
+        if counts.exists():
+            counts.write_text(json.dumps([entry | fields for entry in json.loads(counts.read_text())]))
+
     def start(self, *flags: str) -> None:
         with socket.create_server(("127.0.0.1", 0)) as free:
             self.address = f"127.0.0.1:{free.getsockname()[1]}"
@@ -72,6 +78,8 @@ class Scene:
         self.await_exit()
         last = self.log().splitlines()[-1]
         require(f"crashed while working on {kind}/{self.cluster.namespace}/{name}" in last, f"the log ends with: {last}")
+        if not self.retries_unchanged:
+            self.rewrite_counts(retries=2)
 
     def run(self, program: str, *arguments: str) -> subprocess.CompletedProcess:
         return subprocess.run([f"{BUILD}/{program}", *arguments], text=True, capture_output=True,
@@ -79,6 +87,10 @@ class Scene:
 
     def why(self, subject: str) -> subprocess.CompletedProcess:
         return self.run("neosetctl", "why", subject, "-n", self.cluster.namespace)
+
+    def marked_by_get(self) -> list[str]:
+        rows = self.run("neosetctl", "get", "-n", self.cluster.namespace).stdout.splitlines()
+        return [row.split()[0] for row in rows if "ObjectSkipped" in row]
 
     def metric(self, name: str) -> list[str]:
         with closing(http.client.HTTPConnection(self.address)) as connection:
@@ -336,7 +348,7 @@ def blameless(scene: Scene, causes: list[str]) -> None:
 # --- trying again ---
 
 def after_edit(scene: Scene) -> None:
-    """Only an edit brings a retry, and the next one waits longer."""
+    """Once the retries are used up, only an edit brings another, and the next one waits longer."""
     scene.install("bad")
     scene.skip_bad()
     time.sleep(BACKOFF_SECONDS + 5)
@@ -361,9 +373,34 @@ def after_deletion(scene: Scene) -> None:
 
 def restart_after_backoff(scene: Scene) -> None:
     scene.cluster.stop_controller()
-    counts = Path(f"{scene.journal}.skipped")
-    counts.write_text(json.dumps([entry | {"since_us": 0} for entry in json.loads(counts.read_text())]))
+    scene.rewrite_counts(since_us=0)
     scene.start()
+
+
+def after_passing_bug(scene: Scene) -> None:
+    scene.retries_unchanged = True
+    scene.install("bad")
+    scene.skip_bad()
+    scene.bug.unlink()
+    scene.await_return("bad")
+    require(not scene.marked_by_get(), "get still marks the NeoSet")
+    scene.check_served("bad")
+
+
+def after_lasting_bug(scene: Scene) -> None:
+    scene.retries_unchanged = True
+    scene.install("bad")
+    scene.skip_bad()
+    for _ in range(2):
+        scene.await_crash("NeoSet", "bad")
+        scene.start()
+        scene.check_served()
+        restart_after_backoff(scene)
+    scene.check_served()
+    eventually(lambda: require("change the spec" in scene.why("bad").stdout, "why does not ask for an edit"))
+    require(scene.log().count("trying again") == 2, "an unchanged object was not tried exactly twice")
+    require(scene.marked_by_get() == ["bad"], "get does not mark the NeoSet")
+    scene.fix("NeoSet", "bad")
 
 
 def after_slow_deletion(scene: Scene) -> None:
@@ -416,6 +453,8 @@ CELLS: dict[str, Callable[[Scene], None]] = {
     **{f"blameless/{cause}": partial(blameless, causes=[cause] * 2)
        for cause in ("SIGKILL", "SIGABRT", "out-of-memory", "full-disk")},
     "blameless/not-in-a-row": partial(blameless, causes=["abort", "SIGKILL", "abort"]),
+    "retry/passing-bug": after_passing_bug,
+    "retry/lasting-bug": after_lasting_bug,
     "retry/edit": after_edit,
     "retry/deletion": after_deletion,
     "retry/slow-deletion": after_slow_deletion,

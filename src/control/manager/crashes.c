@@ -65,6 +65,7 @@ void crashes_save(const struct manager *manager)
         json_add_str(entry, "version", manager->options.version);
         json_add_bool(entry, "skipped", each->state == SUSPECT_SKIPPED);
         json_add_int64(entry, "crashes", each->crashes);
+        json_add_int64(entry, "retries", each->retries);
         json_add_int64(entry, "since_us", each->since_us);
         if (each->fingerprint)
             json_add_str(entry, "fingerprint", each->fingerprint);
@@ -108,6 +109,7 @@ static void restore(struct manager *manager, const cJSON *entry, bool has_crashe
     if (is_skipped)
         suspect->state = is_same_version ? SUSPECT_SKIPPED : SUSPECT_RETURNING;
     suspect->crashes = MAX(1, MIN(json_int64_or(entry, "crashes", 1), CRASHES_MAX));
+    suspect->retries = is_same_version ? MAX(0, json_int64_or(entry, "retries", 0)) : 0;
     suspect->since_us = is_same_version ? since_us : now_us;
     str_replace(&suspect->fingerprint, json_str(entry, "fingerprint"));
 }

@@ -25,6 +25,7 @@ struct suspect {
     char *blame; /* of the last crash */
     enum suspect_state state;
     int64_t crashes;
+    int64_t retries;   /* without an edit */
     int64_t since_us;  /* the wall time of the last crash or retry */
     char *fingerprint; /* of the object as it crashed the controller; NULL: unknown */
     struct suspect *next;

@@ -15,6 +15,8 @@
 #define READ_TIMEOUT_US (10 * US_PER_S)
 #define BACKOFF_MIN_US (30 * US_PER_S)
 #define BACKOFF_MAX_US (3600 * US_PER_S)
+/* The cause of a crash may pass. But each retry that crashes interrupts the work on all other objects. */
+enum { RETRIES_WITHOUT_EDIT = 2 };
 
 bool manager_skips(const struct manager *manager, const struct kube_ref *object)
 {
@@ -58,12 +60,15 @@ static char *describe(const struct suspect *suspect)
 {
     char retry[TIME_TEXT_SIZE];
     time_format_seconds(earliest_retry_us(suspect), retry);
+    CLEANUP_FREE char *next = suspect->retries < RETRIES_WITHOUT_EDIT
+                                  ? xasprintf("It tries again at %s.", retry)
+                                  : xasprintf("To try again, change the spec or an annotation of %s %s. That "
+                                              "takes effect no earlier than %s.",
+                                              kube_resource_id(suspect->resource), suspect->name, retry);
     return xasprintf(
         "neoset-controller neither repairs nor updates this object, because it crashed %lld times "
-        "while working on %s. This is a bug; please report it with the controller's log. To try "
-        "again, change the spec or an annotation of %s %s. That takes effect no earlier than %s.",
-        (long long)suspect->crashes, suspect->blame, kube_resource_id(suspect->resource), suspect->name,
-        retry);
+        "while working on %s. This is a bug; please report it with the controller's log. %s",
+        (long long)suspect->crashes, suspect->blame, next);
 }
 
 static void announce_on(const struct suspect *suspect, struct event_subject subject)
@@ -180,15 +185,16 @@ static void observe(struct suspect *suspect, const cJSON *object)
     crashes_save(suspect->manager);
 }
 
-static void retry_if_changed(struct suspect *suspect)
+static void retry_if_due(struct suspect *suspect)
 {
     struct manager *manager = suspect->manager;
     int64_t now_us = env_wall_us(manager->services.env);
     CLEANUP_FREE char *fingerprint = fingerprint_of(suspect->object);
     /* Nobody can edit a deleted object, and the pod that caused the crash may be gone by now. */
     bool is_unchanged = suspect->object && str_equal(fingerprint, suspect->fingerprint);
-    if (is_unchanged || now_us < earliest_retry_us(suspect))
+    if ((is_unchanged && suspect->retries >= RETRIES_WITHOUT_EDIT) || now_us < earliest_retry_us(suspect))
         return;
+    suspect->retries += is_unchanged;
     suspect->state = SUSPECT_RETURNING;
     suspect->since_us = now_us;
     str_replace(&suspect->fingerprint, fingerprint);
@@ -208,7 +214,7 @@ static void object_read(void *context, const struct kube_answer *answer)
     if (is_absent || answer->outcome == KUBE_OK)
         observe(suspect, is_absent ? NULL : answer->body);
     if (is_absent || suspect->object)
-        retry_if_changed(suspect);
+        retry_if_due(suspect);
     if (suspect->state == SUSPECT_SKIPPED && manager_may_reconcile(manager) &&
         env_boot_us(manager->services.env) >= suspect->announce_boot_us)
         announce(suspect);

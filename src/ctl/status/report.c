@@ -5,6 +5,7 @@
 #include "cli/hint.h"
 #include "cli/short.h"
 #include "control/change.h"
+#include "control/manager/skipped.h"
 #include "journal/history.h"
 #include "kube/diff.h"
 #include "kube/object.h"
@@ -241,7 +242,7 @@ static bool any_has_primary(const cJSON *objects)
 }
 
 int64_t ctl_report_sets(struct out *out, const struct sheet_look *look, const cJSON *objects,
-                        const cJSON *failures, int64_t now_us, bool has_namespaces)
+                        const cJSON *failures, const cJSON *skipped, int64_t now_us, bool has_namespaces)
 {
     struct sheet_column columns[SET_COLUMNS];
     memcpy(columns, set_columns, sizeof columns);
@@ -269,6 +270,11 @@ int64_t ctl_report_sets(struct out *out, const struct sheet_look *look, const cJ
         /* The Ready condition names a pause only while it holds up a rollout. */
         if (set.is_paused && str_equal(cells[SET_SHORT_STATUS].text, "Complete"))
             cells[SET_SHORT_STATUS] = cell_text("Paused");
+        if (json_str(skipped, set.uid)) {
+            cells[SET_STATUS] = (struct sheet_cell){.is_set = true, .text = SKIPPED_REASON, .tone = TONE_BAD};
+            cells[SET_SHORT_STATUS] = cells[SET_STATUS];
+            cells[SET_MESSAGE] = cell_text(json_str(skipped, set.uid));
+        }
         cells[SET_VERSION] = cell_text(version);
         if (!sheet_row(sheet, cells))
             break;

@@ -9,9 +9,9 @@
 #include "neoset/client/view.h"
 
 /* Prints the array of NeoSets `objects` in the chosen format. Returns the number of rows. failures
- * is from ctl_read_failures(), or NULL. */
+ * is from ctl_read_failures(), and skipped from ctl_read_skipped_sets(); either may be NULL. */
 int64_t ctl_report_sets(struct out *out, const struct sheet_look *look, const cJSON *objects,
-                        const cJSON *failures, int64_t now_us, bool has_namespaces);
+                        const cJSON *failures, const cJSON *skipped, int64_t now_us, bool has_namespaces);
 /* Prints the phase, the pods with partition and currentPartition marked, the pod that is waited for (why,
  * since when and until when), and the next command. journal may be NULL. */
 int ctl_report_status(struct out *out, const struct sheet_look *look, const struct set_view *set,

@@ -374,7 +374,7 @@ static void reports_are_as_agreed(void **state)
         CLEANUP_FREE char *status = xasprintf("status.%s", formats[i].name);
         CLEANUP_FREE char *list = xasprintf("history.%s", formats[i].name);
         CLEANUP_FREE char *why = xasprintf("why.%s", formats[i].name);
-        assert_int_equal(ctl_report_sets(&history->out, &look, sets, NULL, NOW_US, true), 2);
+        assert_int_equal(ctl_report_sets(&history->out, &look, sets, NULL, NULL, NOW_US, true), 2);
         expect_report(history, get);
         assert_int_equal(ctl_report_status(&history->out, &look, &set, &views, NOW_US, NULL, NULL), 0);
         expect_report(history, status);
@@ -423,7 +423,7 @@ static void the_table_shows_that_a_stalled_set_lacks_a_pod(void **state)
                 "'conditions':[{'type':'Available','status':'True','reason':'MinimumAvailable'},"
                 "{'type':'Ready','status':'False','reason':'Refused'}]}}]");
     struct sheet_look look = {.format = SHEET_TABLE, .columns = 100};
-    assert_int_equal(ctl_report_sets(&history->out, &look, sets, NULL, NOW_US, false), 1);
+    assert_int_equal(ctl_report_sets(&history->out, &look, sets, NULL, NULL, NOW_US, false), 1);
     expect_report(history, "get-stalled.table");
 }
 

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/client/skip_events.h"
+
+#include "kube/object.h"
+#include "volume/expansion.h"
+
+/* An older Event is from a replica that no longer leads. */
+#define EVENT_HOLDS_US (2 * SKIPPED_REPEAT_US)
+
+static const cJSON *find_newest(const cJSON *events, const char *reason, const struct kube_ref *object,
+                                int64_t after_us)
+{
+    const cJSON *event = NULL, *newest = NULL;
+    cJSON_ArrayForEach (event, events)
+        if (str_equal(json_str(event, "reason"), reason) &&
+            str_equal(kube_object_namespace(event), object->namespace) &&
+            str_equal(json_path_str(event, "involvedObject", "name", NULL), object->name) &&
+            growth_event_us(event) > after_us) {
+            newest = event;
+            after_us = growth_event_us(event);
+        }
+    return newest;
+}
+
+const char *skip_events_message(const cJSON *skips, const cJSON *retries, const struct kube_ref *object,
+                                int64_t now_us)
+{
+    const cJSON *skip = find_newest(skips, SKIPPED_REASON, object, now_us - EVENT_HOLDS_US);
+    if (!skip || find_newest(retries, SKIPPED_END_REASON, object, growth_event_us(skip)))
+        return NULL;
+    return json_str(skip, "message");
+}
