@@ -222,3 +222,5 @@ bool plan_awaits_manual_switchover(const struct plan *plan, const struct slot *s
 bool slot_has_trouble(const struct slot *slot);
 /* Why the pod's container does not run, or "". */
 char *slot_trouble(const struct slot *slot);
+/* The name of a container that has exited by itself since the pod was updated, or NULL. */
+const char *slot_exited_container(const struct slot *slot);

@@ -40,6 +40,28 @@ static char *describe_crash(const struct slot *slot, const struct cached_contain
         container->name, *ended ? " (" : "", ended, *ended ? ")" : "", *time ? " up to " : "", time);
 }
 
+/* A patch records only the sum of the restarts, and itself restarts the containers that it changes. So of
+ * those, the one that started last is named, and only if no other container has restarted. */
+const char *slot_exited_container(const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    const struct cached_container *unpatched = NULL, *patched = NULL;
+    for (size_t i = 0; slot->has_crashed && i < pod->container_count; i++) {
+        const struct cached_container *each = &pod->containers[i];
+        bool is_patched = pod->state && in_place_state_container(pod->state, each->name);
+        if (each->restart_count <= (is_patched ? 1 : 0) || (is_patched && completion_is_previous(pod, each)))
+            continue;
+        if (each->state != CONTAINER_RUNNING)
+            return each->name;
+        if (!is_patched && each->started_us + US_PER_S > slot_updated_at_us(slot))
+            unpatched = each;
+        if (is_patched && (!patched || each->started_us > patched->started_us))
+            patched = each;
+    }
+    const struct cached_container *exited = unpatched ?: patched;
+    return exited ? exited->name : NULL;
+}
+
 bool slot_has_trouble(const struct slot *slot)
 {
     return slot->pod->unschedulable || slot->health.failing || slot->health.between_crashes;
