@@ -5,6 +5,7 @@
 #include "ctl/plan/workload.h"
 
 #include "ctl/admission.h"
+#include "ctl/any_object.h"
 #include "ctl/replace/rules.h"
 #include "kube/diff.h"
 #include "kube/response.h"
@@ -447,6 +448,35 @@ static void warn_of_unmounted_claim(const struct workload *workload)
         wanted->say(wanted->context, warning);
 }
 
+/* False if this deployment creates it, or if the user may not check. */
+static bool lacks_attributes_class(const struct workload *workload, const char *name)
+{
+    static const char kind[] = "VolumeAttributesClass";
+    for (size_t i = 0; i < workload->apply->count; i++) {
+        const struct apply_item *item = &workload->apply->items[i];
+        if (str_equal(json_str(item->manifest->object, "kind"), kind) && str_equal(item->name, name))
+            return false;
+    }
+    CLEANUP_JSON cJSON *class = NULL;
+    int r = ctl_get_any(workload->server, "storage.k8s.io", kind, NULL, name, &class, NULL);
+    return r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED;
+}
+
+static void warn_of_missing_attributes_classes(const struct workload *workload)
+{
+    const struct ctl_apply *wanted = workload->apply->wanted;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, json_path(workload->object, "spec", "volumeClaimTemplates", NULL)) {
+        const char *name = json_path_str(template, "spec", "volumeAttributesClassName", NULL);
+        if (!name || !*name || !lacks_attributes_class(workload, name))
+            continue;
+        CLEANUP_FREE char *warning = xasprintf("warning: %s: there is no VolumeAttributesClass %s, so a new "
+                                               "PVC may stay Pending. Create it first",
+                                               workload->item->name, name);
+        wanted->say(wanted->context, warning);
+    }
+}
+
 static void warn_of_attributes_classes(const struct workload *workload)
 {
     if (is_statefulset(workload) || !workload->input.claims)
@@ -457,11 +487,13 @@ static void warn_of_attributes_classes(const struct workload *workload)
     CLEANUP_JSON cJSON *differences = replacement_differences(&set, workload->object, workload->input.claims);
     const cJSON *claim = NULL;
     cJSON_ArrayForEach (claim, differences) {
-        if (!json_str(claim, "patch"))
+        const char *patch = json_str(claim, "patch"), *advice = json_str(claim, "advice");
+        if (!patch && !advice)
             continue;
-        CLEANUP_FREE char *warning = xasprintf(
-            "warning: %s: volumeAttributesClassName applies only to new PVCs. To change %s, run: %s",
-            workload->item->name, json_str(claim, "name"), json_str(claim, "patch"));
+        CLEANUP_FREE char *warning =
+            xasprintf("warning: %s: volumeAttributesClassName applies only to new PVCs, not to %s%s%s",
+                      workload->item->name, json_str(claim, "name"), patch ? ". To change it, run: " : ": ",
+                      patch ?: advice);
         wanted->say(wanted->context, warning);
     }
 }
@@ -477,6 +509,7 @@ int plan_workload(struct plan_shared *shared, const struct apply_item *item, str
         add_rows(&workload);
     ctl_quote_denials(workload.denials, forecast);
     warn_of_unmounted_claim(&workload);
+    warn_of_missing_attributes_classes(&workload);
     warn_of_attributes_classes(&workload);
     if (workload.object && workload.result == 0 && item->resource == KUBE_NEOSET)
         other_tools_warn(&shared->tools, workload.object);

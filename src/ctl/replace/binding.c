@@ -5,6 +5,7 @@
  * earlier. Writes nothing. */
 #include "ctl/replace/internal.h"
 
+#include "ctl/any_object.h"
 #include "kube/object.h"
 #include "neoset/model/rules/selector.h"
 #include "volume/decide/decide.h"
@@ -21,33 +22,6 @@ static bool have_same(const cJSON *a, const cJSON *b, const char *key, const cha
                      json_str(b, key) ? json_str(b, key) : unset);
 }
 
-/* Gets an object of any kind, at the preferred version of its group. */
-static int get_any(struct replace *replace, const char *group, const char *kind, const char *namespace,
-                   const char *name, cJSON **ret, struct error **err)
-{
-    CLEANUP_FREE char *what = xasprintf("%s %s", kind, name);
-    CLEANUP_FREE char *path = *group ? xasprintf("/apis/%s", group) : xstrdup("/api");
-    CLEANUP_JSON cJSON *versions = NULL, *resources = NULL;
-    int r = *group ? ctl_get(replace->server, path, what, &versions, err) : 0;
-    const char *version = json_path_str(versions, "preferredVersion", "version", NULL) ?: "v1";
-    CLEANUP_FREE char *base = xasprintf("%s/%s", path, version);
-    if (r == 0)
-        r = ctl_get(replace->server, base, what, &resources, err);
-    struct kube_resource_info info = {
-        .kind = kind, .group = group, .version = version, .namespaced = namespace != NULL};
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_get(resources, "resources"))
-        if (!info.plural && str_equal(json_str(resource, "kind"), kind))
-            info.plural = json_str(resource, "name");
-    enum kube_resource found = KUBE_POD;
-    if (r == 0 && (!info.plural || kube_resource_intern(&info, &found) < 0))
-        r = error_set(err, ERROR_NOT_FOUND, "the cluster does not serve the kind of %s", what);
-    if (r < 0)
-        return r;
-    CLEANUP_FREE char *object_path = kube_path(found, namespace, name, NULL);
-    return ctl_get(replace->server, object_path, what, ret, err);
-}
-
 /* Either driver may be unknown. */
 static bool is_other_driver(const char *driver, const cJSON *class)
 {
@@ -62,8 +36,8 @@ static bool has_other_driver(struct replace *replace, const cJSON *source, const
     const char *name = json_path_str(source, "status", "boundVolumeSnapshotContentName", NULL);
     CLEANUP_JSON cJSON *content = NULL;
     if (name)
-        (void)get_any(replace, "snapshot.storage.k8s.io", "VolumeSnapshotContent", NULL, name, &content,
-                      NULL);
+        (void)ctl_get_any(replace->server, "snapshot.storage.k8s.io", "VolumeSnapshotContent", NULL, name,
+                          &content, NULL);
     return is_other_driver(content
                                ? json_path_str(content, "spec", "driver", NULL)
                                : kube_object_annotation(source, "volume.kubernetes.io/storage-provisioner"),
@@ -105,7 +79,8 @@ static int check_source(struct replace *replace, const cJSON *spec, const cJSON 
         return 0;
     CLEANUP_JSON cJSON *source = NULL;
     CLEANUP_ERROR struct error *own = NULL;
-    int r = get_any(replace, group ? group : "", kind,
+    int r =
+        ctl_get_any(replace->server, group ? group : "", kind,
                     namespace && *namespace ? namespace : replace->server->namespace, name, &source, &own);
     if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED)
         return error_set(err, own->code, "the data source of the new PVC cannot be checked: %s",
@@ -210,9 +185,9 @@ static int check_attributes_class(struct replace *replace, const cJSON *spec, co
 {
     const char *name = json_str(spec, "volumeAttributesClassName");
     CLEANUP_JSON cJSON *attributes = NULL;
-    int r = name && *name
-                ? get_any(replace, "storage.k8s.io", "VolumeAttributesClass", NULL, name, &attributes, NULL)
-                : 0;
+    int r = name && *name ? ctl_get_any(replace->server, "storage.k8s.io", "VolumeAttributesClass", NULL,
+                                        name, &attributes, NULL)
+                          : 0;
     if (r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED)
         return error_set(
             err, ERROR_REFUSED,

@@ -97,6 +97,12 @@ static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *cla
     if (!created && class)
         json_set_str(json_get(checked, "spec"), "storageClassName", class);
     json_set_str(json_get(checked, "metadata"), "name", name);
+    const char *lost = replacement_lost_attributes(old, checked);
+    if (lost)
+        replace_say(replace,
+                    "  warning  the new PVC loses the VolumeAttributesClass %s. To keep it, first set "
+                    "volumeAttributesClassName in the claim template",
+                    lost);
     return replace_check_binding(replace, checked, taken, err);
 }
 

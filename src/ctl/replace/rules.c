@@ -150,12 +150,26 @@ static char *describe_difference(const cJSON *claim, bool with_attributes)
 }
 
 /* Changing the class can cost money or be limited to once in hours, so the user decides when. */
-static char *attributes_command(const struct set_view *set, const cJSON *claim, const char *wanted)
+static void add_attributes_advice(cJSON *item, const struct set_view *set, const cJSON *claim,
+                                  const char *wanted)
 {
+    if (str_equal(json_path_str(claim, "status", "phase", NULL), "Pending")) {
+        json_add_str(item, "advice",
+                     "it is Pending, and cannot be patched until it is Bound. If it cannot get a volume, "
+                     "delete it to have it recreated");
+        return;
+    }
     CLEANUP_JSON cJSON *patch = json_new_object();
     json_add_str(json_add_object(patch, "spec"), "volumeAttributesClassName", wanted);
     CLEANUP_FREE char *text = json_print(patch), *word = str_shell_word(text);
-    return xasprintf("kubectl patch pvc %s -n %s -p %s", kube_object_name(claim), set->namespace, word);
+    CLEANUP_FREE char *command =
+        xasprintf("kubectl patch pvc %s -n %s -p %s", kube_object_name(claim), set->namespace, word);
+    json_add_str(item, "patch", command);
+}
+
+const char *replacement_lost_attributes(const cJSON *old, const cJSON *claim)
+{
+    return str_equal(attributes_of(old), attributes_of(claim)) ? NULL : attributes_of(old);
 }
 
 cJSON *replacement_differences(const struct set_view *set, const cJSON *object, const cJSON *claims)
@@ -184,10 +198,8 @@ cJSON *replacement_differences(const struct set_view *set, const cJSON *object, 
             if (!needs_volume)
                 json_add_bool(item, "patch_only", true);
             /* The class may be for the driver of the new StorageClass. */
-            if (needs_patch && !class_differs(claim, template)) {
-                CLEANUP_FREE char *command = attributes_command(set, claim, attributes);
-                json_add_str(item, "patch", command);
-            }
+            if (needs_patch && !class_differs(claim, template))
+                add_attributes_advice(item, set, claim, attributes);
             json_append_item(differences, item);
         }
     }

@@ -40,6 +40,8 @@ bool replacement_inherit_sizes(cJSON *object);
 char *replacement_describe_claim(const cJSON *claim);
 /* The PVC has another StorageClass or storage request. A template without a class accepts any. */
 bool replacement_claim_differs(const cJSON *claim, const cJSON *template);
+/* The old PVC's VolumeAttributesClass if the new PVC has another or none; otherwise NULL. Borrowed. */
+const char *replacement_lost_attributes(const cJSON *old, const cJSON *claim);
 /* Whether a rerun replaces the new PVC of an interrupted replacement. earlier is replacement_describe_claim()
  * of the template when that began, or NULL if it is unknown. */
 bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template,

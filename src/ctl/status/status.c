@@ -465,6 +465,8 @@ static void add_differing_claims(struct buf *text, const struct sheet_look *look
             ctl_add_field(text, look, count == 0 ? "PVCs" : "", line);
         if (is_shown && json_str(claim, "patch"))
             ctl_add_command(text, "", json_str(claim, "patch"));
+        if (is_shown && json_str(claim, "advice"))
+            ctl_add_field(text, look, "", json_str(claim, "advice"));
         needs_new |= !json_get(claim, "patch_only");
         count++;
     }
@@ -481,7 +483,8 @@ static void add_claims_json(struct buf *text, const struct set_view *set, const 
     CLEANUP_JSON cJSON *claims = json_new_array();
     const cJSON *claim = NULL;
     cJSON_ArrayForEach (claim, set->differing_claims)
-        if (json_bool_or(claim, "patch_only", false) == patch_only)
+        if (json_bool_or(claim, "patch_only", false) == patch_only &&
+            (!patch_only || json_get(claim, "patch")))
             json_append_item(claims, json_copy(claim));
     CLEANUP_FREE char *printed = json_print(claims);
     if (claims->child)

@@ -91,7 +91,9 @@ static void nothing_is_deleted_that_cannot_be_recreated(void **state)
     (void)state;
     static const struct row rows[] = {
         {PREVIEW, DONE, "",
-         "its data is destroyed|evict    pod db-1|Ready does not show|!terminating|!may not check"},
+         "its data is destroyed|evict    pod db-1|Ready does not show|!terminating|!may not check|!loses"},
+        {"from list pvc: respond spec: {volumeAttributesClassName: gold};" PREVIEW, DONE, "",
+         "loses the VolumeAttributesClass gold"},
         {"from get */persistentvolumes/*: respond spec: {persistentVolumeReclaimPolicy: Retain};" PREVIEW,
          DONE, "", "its data is kept|!destroyed"},
         {"from get */persistentvolumes/*: reject 403;" PREVIEW, DONE, "",

@@ -373,6 +373,12 @@ static void another_attributes_class_needs_only_a_patch(void **state)
     assert_null(json_get(found->child->next, "patch"));
     assert_true(json_bool_or(found->child, "patch_only", false));
     assert_string_equal(json_str(found->child, "template"), "class slow, 4Gi, attributes class gold");
+
+    json_set_item(cJSON_GetArrayItem(json_get(world, "claims"), 1), "status", parse("{'phase':'Pending'}"));
+    CLEANUP_JSON cJSON *pending =
+        replacement_differences(&set, json_get(world, "set"), json_get(world, "claims"));
+    assert_null(json_get(pending->child, "patch"));
+    assert_non_null(strstr(json_str(pending->child, "advice"), "until it is Bound"));
 }
 
 static void a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind(void **state)
