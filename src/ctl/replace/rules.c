@@ -44,6 +44,7 @@ char *replacement_describe_claim(const cJSON *claim)
     struct quantity size = {0};
     CLEANUP_FREE char *text = NULL;
     (void)quantity_read(request_of(claim), &size, &text, NULL);
+    quantity_restore_units(text);
     const char *class = class_of(claim);
     if (!class)
         return xstrdup(text ? text : "no size");
@@ -117,7 +118,9 @@ bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJ
     CLEANUP_FREE char *current = replacement_describe_claim(template);
     bool is_lowered = earlier && set->spec.new_volumes_may_be_smaller &&
                       replacement_compare_sizes(request_of(claim), request_of(template)) > 0;
-    return !str_equal(earlier, current) && (class_differs(claim, template) || is_lowered);
+    /* Version 0.9 journaled 1.1Gi in millibytes. */
+    CLEANUP_FREE char *before = quantity_restore_units(xstrdup_or_null(earlier));
+    return !str_equal(before, current) && (class_differs(claim, template) || is_lowered);
 }
 
 /* The end of a PVC's name, if it is that of a desired pod and the start is the template's. */

@@ -9,6 +9,7 @@
 #include "kube/object.h"
 #include "neoset/client/view_database.h"
 #include "neoset/model/observed/waits.h"
+#include "volume/quantity.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,7 +30,7 @@ void findings_add(struct findings *findings, const char *source, const char *for
     va_list args;
     va_start(args, format);
     findings->sources[findings->count] = source;
-    findings->texts[findings->count++] = xvasprintf(format, args);
+    findings->texts[findings->count++] = quantity_restore_units(xvasprintf(format, args));
     va_end(args);
 }
 

@@ -2,6 +2,7 @@
 #include "neoset/client/forecast.h"
 
 #include "base/redact.h"
+#include "volume/quantity.h"
 
 const char *forecast_action_text(enum forecast_action action)
 {
@@ -18,7 +19,7 @@ struct forecast_row *forecast_add(struct forecast *forecast, enum forecast_actio
 {
     va_list args;
     va_start(args, format);
-    char *why = xvasprintf(format, args);
+    char *why = quantity_restore_units(xvasprintf(format, args));
     va_end(args);
     return APPEND(forecast->rows, forecast->count,
                   (struct forecast_row){.action = action, .target = xstrdup_or_null(target), .why = why});
@@ -28,7 +29,7 @@ void forecast_note(struct forecast_row *row, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    CLEANUP_FREE char *phrase = xvasprintf(format, args);
+    CLEANUP_FREE char *phrase = quantity_restore_units(xvasprintf(format, args));
     va_end(args);
     CLEANUP_FREE char *before = row->why;
     row->why = xasprintf("%s%s%s", before, *before ? "; " : "", phrase);

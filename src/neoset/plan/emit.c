@@ -4,6 +4,8 @@
  * of plan_emit(). */
 #include "neoset/plan/emit.h"
 
+#include "volume/quantity.h"
+
 /* For one reconcile. The next one makes the rest. */
 enum { STEPS_MAX = 500, EVENTS_MAX = 64 };
 
@@ -193,7 +195,7 @@ void plan_event(struct plan *plan, int after_step, bool warning, const char *rea
                (struct neoset_event){.after_step = after_step, .warning = warning, .reason = reason});
     va_list args;
     va_start(args, format);
-    event->note = xvasprintf(format, args);
+    event->note = quantity_restore_units(xvasprintf(format, args));
     va_end(args);
     bool about_pod = slot && slot->pod;
     event->resource = about_pod ? KUBE_POD : KUBE_NEOSET;
@@ -226,7 +228,7 @@ __attribute__((format(printf, 4, 0))) static void report(struct plan *plan, enum
     if (priority <= plan->priority)
         return;
     free(plan->message);
-    plan->message = xvasprintf(format, args);
+    plan->message = quantity_restore_units(xvasprintf(format, args));
     plan->priority = priority;
     plan->reason = reason;
 }

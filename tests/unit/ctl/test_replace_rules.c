@@ -350,6 +350,8 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
     assert_differences("'claims.2.metadata.annotations':{'volume.beta.kubernetes.io/storage-class':'old'}",
                        LAST_HAS("class old, 4Gi"));
     assert_differences("'claims.2.spec.storageClassName':null", LAST_HAS("4Gi"));
+    assert_differences("'claims.2.spec.resources.requests.storage':'1181116006400m'",
+                       LAST_HAS("class slow, 1.1Gi"));
     assert_differences("'claims.2.spec':{}", LAST_HAS("no size"));
     assert_differences("'claims':[" CLAIM("0") "],'claims.0.spec.storageClassName':null,'set.spec."
                                                "volumeClaimTemplates.0.spec.storageClassName':''",

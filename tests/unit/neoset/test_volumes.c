@@ -573,6 +573,17 @@ static void only_the_adopted_size_outlasts_the_volumes_until_it_is_dropped(void 
     assert_string_equal(request(fake, "data-db-2"), "1Gi");
 }
 
+static void no_message_has_millibytes(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(1);
+    declare(fake, "1181116006400m");
+    bind_all(fake, "1181116006400m");
+    declare(fake, "500Mi");
+    assert_non_null(strstr(volumes_message(fake), "already has 1.1Gi"));
+    assert_null(strstr(fake_text(fake, "message"), "400m"));
+}
+
 static void a_rejected_request_awaits_no_driver(void **state)
 {
     (void)state;
@@ -625,6 +636,7 @@ int main(void)
         cmocka_unit_test(only_a_size_that_was_replaced_is_an_earlier_one),
         cmocka_unit_test(a_raise_below_the_adopted_size_is_no_shrink),
         cmocka_unit_test(only_the_adopted_size_outlasts_the_volumes_until_it_is_dropped),
+        cmocka_unit_test(no_message_has_millibytes),
         cmocka_unit_test(a_rejected_request_awaits_no_driver),
         cmocka_unit_test(a_claim_of_no_template_is_not_written),
     };

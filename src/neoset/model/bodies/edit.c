@@ -8,6 +8,7 @@
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/defaults.h"
 #include "neoset/model/rules/resources.h"
+#include "volume/quantity.h"
 
 static void copy_member(cJSON *to, const cJSON *from, const char *key)
 {
@@ -115,7 +116,8 @@ static char *sizes_text(const cJSON *settings)
         if (!size || !kube_object_name(claim))
             continue;
         CLEANUP_FREE char *value = cJSON_IsString(size) ? xstrdup(size->valuestring) : json_print(size);
-        buf_addf(&text, "%s%s %s", text.length ? ", " : "", kube_object_name(claim), value);
+        buf_addf(&text, "%s%s %s", text.length ? ", " : "", kube_object_name(claim),
+                 quantity_restore_units(value));
     }
     return buf_take(&text);
 }

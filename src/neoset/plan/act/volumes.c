@@ -10,6 +10,7 @@
 #include "neoset/model/rules/inherited_size.h"
 #include "volume/decide/quota.h"
 #include "volume/earlier.h"
+#include "volume/quantity.h"
 
 #define FIRST_RESPONSE_US (30 * US_PER_S)
 #define QUOTA_POLL_US (15 * US_PER_S)
@@ -332,8 +333,8 @@ static int expand(struct plan *plan, const struct volume_item *claim)
         plan_request(plan, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name, claim->uid, claim->version, "resize");
     request->body = growth_patch(claim->to);
     request->fingerprint = xasprintf("grow/%s", claim->to);
-    request->reason =
-        xasprintf("%s: %s -> %s", claim->name, claim->from ? claim->from : "no size", claim->to);
+    request->reason = quantity_restore_units(
+        xasprintf("%s: %s -> %s", claim->name, claim->from ? claim->from : "no size", claim->to));
     return plan_emit(plan, request);
 }
 
@@ -436,7 +437,7 @@ static const char *reason_of(enum volume_outcome outcome)
 static void set_condition(struct plan *plan, const char *reason, enum message_priority priority, char *text)
 {
     plan->volumes = reason;
-    plan->volumes_text = xasprintf("%.*s.", MESSAGE_MAX, text);
+    plan->volumes_text = xasprintf("%.*s.", MESSAGE_MAX, quantity_restore_units(text));
     plan_report(plan, priority, "%s", plan->volumes_text);
     free(text);
 }
