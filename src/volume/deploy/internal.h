@@ -61,6 +61,7 @@ struct sized_set {
     int64_t operation;   /* the last that patched a PVC in this process, or 0 */
     char *problem;       /* the last Warning, while it holds */
     char *logged;
+    char *sizes_before; /* `sizes` before their last change, or NULL */
     char *lowered_note; /* the last VolumeSizeLowered */
     char *kept_note;    /* the last VolumeSizesNotApplied */
     UT_hash_handle hh;

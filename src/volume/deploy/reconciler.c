@@ -51,9 +51,10 @@ static void set_free(struct sized_set *set)
     drive_free(set->drive);
     json_delete(set->origin);
     free(set->cause);
-    char *const texts[] = {set->key,           set->namespace,    set->name,   set->uid,   set->version,
-                           set->quiet_version, set->problem,      set->logged, set->sizes, set->open_from,
-                           set->kept_note,     set->lowered_note, set->open_to};
+    char *const texts[] = {set->key,     set->namespace,     set->name,      set->uid,
+                           set->version, set->quiet_version, set->problem,   set->logged,
+                           set->sizes,   set->open_from,     set->kept_note, set->lowered_note,
+                           set->open_to, set->sizes_before};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     free(set);
@@ -230,8 +231,10 @@ static void take_change(struct sized_set *set, const cJSON *object)
     const struct sizes_reconciler *reconciler = set->reconciler;
     const char *sizes = kube_object_annotation(object, SIZES_ANNOTATION);
     bool is_helms = kube_object_annotation(object, "meta.helm.sh/release-name") != NULL;
-    if (!str_equal(sizes, set->sizes))
+    if (!str_equal(sizes, set->sizes)) {
         set->lacking_us = 0;
+        str_replace(&set->sizes_before, set->sizes);
+    }
     set->is_withdrawn |= set->sizes && !sizes;
     str_replace(&set->sizes, sizes);
     set->changed_us = env_boot_us(reconciler->services->env);

@@ -230,7 +230,8 @@ static void report_undeclared(struct sized_set *set, const struct sizes_progress
 
 static void report_lowered(struct sized_set *set, const struct sizes_progress *progress)
 {
-    const char *note = set->sizes || set->is_withdrawn ? progress->lowered : NULL;
+    bool is_lowered = sizes_are_below(progress->desired, set->sizes_before);
+    const char *note = is_lowered && (set->sizes || set->is_withdrawn) ? progress->lowered : NULL;
     if (note && !str_equal(note, set->lowered_note))
         record(set, true, "VolumeSizeLowered", note);
     str_replace(&set->lowered_note, note);

@@ -92,6 +92,18 @@ int sizes_move_to_templates(cJSON *set, struct error **err)
     return r;
 }
 
+bool sizes_are_below(const cJSON *set, const char *before)
+{
+    CLEANUP_JSON cJSON *earlier = earlier_sizes_latest(before);
+    const cJSON *size = NULL;
+    cJSON_ArrayForEach (size, earlier) {
+        const cJSON *request = volume_request(kube_object_find(templates_of(set), size->string));
+        if (request && volume_size_compare(request, size) < 0)
+            return true;
+    }
+    return false;
+}
+
 bool sizes_exceed(const cJSON *live, const cJSON *manifest)
 {
     CLEANUP_JSON cJSON *declared = NULL;

@@ -951,6 +951,9 @@ SCENARIO(a_size_below_the_volumes_is_a_warning)
     deploy("data=3Gi");
     run_for(60);
     assert_contains(events(), "has 32Gi and cannot shrink, but a new pod gets a smaller volume of 3Gi");
+    deploy("data=4Gi");
+    run_for(60);
+    assert_null(strstr(events(), "a smaller volume of 4Gi"));
     deploy(NULL);
     run_for(60);
     assert_contains(events(), "a smaller volume of 1Gi");
