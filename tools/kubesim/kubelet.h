@@ -18,6 +18,7 @@
  *   fail-pull    tag none*             ErrImagePull, ImagePullBackOff
  *   crash        tag crash*            exits with 3 after crash_after_us, again and again
  *                                      (an init container crashes only by its tag)
+ *   crash-last                         the last container exits with 3 after any container starts
  *   never-ready  tag unready*          the readiness probe fails
  *   never-started                      the startup probe fails, and has no failureThreshold
  *   same-digest                        all images of a repository have one digest (also tags "X" and "Xsame")

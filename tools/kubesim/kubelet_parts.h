@@ -29,6 +29,7 @@ enum behaviour {
     BEHAVE_NO_RESIZE = 1 << 15,
     BEHAVE_POSTPONE = 1 << 16,
     BEHAVE_NEVER_STARTED = 1 << 17,
+    BEHAVE_CRASH_LAST = 1 << 18,
 };
 
 enum { NEVER = 0 }; /* a timer that is not set */

@@ -200,6 +200,11 @@ static void plan_exit(struct kubelet *kubelet, struct pod *pod, size_t index)
         container->exit_code = behaviour & BEHAVE_POSTPONE ? POSTPONE_EXIT_CODE : 0;
         container->exit_due_us = kubelet->now_us + kubelet_vary(kubelet, kubelet->options.crash_after_us);
     }
+    struct container *last = &pod->containers[pod->container_count - 1];
+    if (behaviour & BEHAVE_CRASH_LAST && last->now.state == RUN_RUNNING) {
+        last->exit_code = 3;
+        last->exit_due_us = kubelet->now_us + kubelet_vary(kubelet, kubelet->options.crash_after_us);
+    }
 }
 
 static void started(struct kubelet *kubelet, struct pod *pod, size_t index)

@@ -10,6 +10,7 @@ static const struct {
     {"slow-pull", BEHAVE_SLOW_PULL},
     {"fail-pull", BEHAVE_FAIL_PULL},
     {"crash", BEHAVE_CRASH},
+    {"crash-last", BEHAVE_CRASH_LAST},
     {"never-ready", BEHAVE_NEVER_READY},
     {"never-started", BEHAVE_NEVER_STARTED},
     {"same-digest", BEHAVE_SAME_DIGEST},
@@ -53,7 +54,7 @@ bool kubelet_behaviour_is_known(const char *behaviour)
 const char *kubelet_behaviour_words(void)
 {
     return "ok, slow-stop, slow-pull, fail-pull, crash, never-ready, never-started, same-digest, rename, "
-           "evict, node-lost, pending, old, finish-jobs, node-full, no-resize";
+           "evict, node-lost, pending, old, finish-jobs, node-full, no-resize, crash-last";
 }
 
 const char *kubelet_behaviour_help(void)
@@ -66,6 +67,7 @@ const char *kubelet_behaviour_help(void)
            "  slow-pull    *slow*              a pull takes long\n"
            "  fail-pull    tag none*           ErrImagePull, ImagePullBackOff\n"
            "  crash        tag crash*          exits with 3, again and again: CrashLoopBackOff\n"
+           "  crash-last                       the last container exits with 3 after any container starts\n"
            "               tag done*           exits with 0\n"
            "  finish-jobs                      exits with 0, unless its restartPolicy is Always\n"
            "               tag switchover*     a hook that moves the label role=primary, and exits with 0\n"
