@@ -56,19 +56,6 @@ describe('the page', () => {
     assert.equal(await overflows(page), false);
   });
 
-  test('marks a skipped NeoSet until it is tried again', async (t) => {
-    const { scene, page } = await open(t, { objects: [set] });
-    const announce = (reason, ageMs) => scene.call('POST', '/api/v1/namespaces/default/events', {
-      apiVersion: 'v1', kind: 'Event', metadata: { name: reason.toLowerCase() }, reason, message: reason,
-      involvedObject: { kind: 'NeoSet', ...set.metadata }, lastTimestamp: new Date(Date.now() - ageMs).toISOString(),
-    }, 'json');
-    await page.getByRole('tab', { name: 'NeoSets' }).click();
-    await announce('ObjectSkipped', 5000);
-    await shows(rowOf(page, 'my-db'), /Stalled: ObjectSkipped/);
-    await announce('ObjectRetried', 0);
-    await shows(rowOf(page, 'my-db'), /^(?!.*ObjectSkipped).*Pending/);
-  });
-
   test('upgrades by keyboard, after showing the hops', async (t) => {
     const { scene, page, dialog } = await open(t, { objects: [production] });
     const press = async (...keys) => {

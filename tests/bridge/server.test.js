@@ -122,6 +122,7 @@ test('serves, and stops on a signal, while a write hangs', async (t) => {
 test('answers the page from its watches', async (t) => {
   const scene = await open(t);
   const reads = () => scene.requests().filter(({ verb }) => verb === 'list' || verb === 'get').length;
+  await until(() => scene.requests().filter(({ verb }) => verb === 'list').map(({ objectRef }) => objectRef.resource).join(), /events.*events/);
   const before = reads();
   const known = { 'If-None-Match': (await send(scene, 'api/state')).headers.etag };
   assert.equal((await send(scene, 'api/state', known)).status, 304);
@@ -129,6 +130,23 @@ test('answers the page from its watches', async (t) => {
   await until(async () => (await send(scene, 'api/state', known)).text, /Failed/);
   assert.ok(before >= 3);
   assert.equal(reads(), before);
+});
+
+test('marks a skipped NeoSet until it is tried again', async (t) => {
+  const scene = await open(t);
+  const metadata = { namespace: 'default', name: 'db' };
+  const labels = { app: 'db' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'db', image: 'db:1' }] } };
+  await scene.create({ apiVersion: 'apps.neo.io/v1alpha1', kind: 'NeoSet', metadata, spec: { serviceName: 'db', selector: { matchLabels: labels }, template } });
+  const announce = (reason, ageMs) => scene.call('POST', '/api/v1/namespaces/default/events', {
+    apiVersion: 'v1', kind: 'Event', metadata: { name: reason.toLowerCase() }, reason, message: 'it crashed',
+    involvedObject: { kind: 'NeoSet', ...metadata }, lastTimestamp: new Date(Date.now() - ageMs).toISOString(),
+  }, 'json');
+  const row = async () => JSON.parse((await send(scene, 'api/state')).text).sets.rows.map((set) => `${set.stalled}/${set.reason}/${set.message}`).join();
+  await announce('ObjectSkipped', 5000);
+  await until(row, /^true.ObjectSkipped.it crashed$/);
+  await announce('ObjectRetried', 0);
+  await until(row, /^false..$/);
 });
 
 test('refuses a port that is taken or invalid', async (t) => {
