@@ -94,14 +94,21 @@ int sizes_move_to_templates(cJSON *set, struct error **err)
 
 bool sizes_are_below(const cJSON *set, const char *before)
 {
-    CLEANUP_JSON cJSON *earlier = earlier_sizes_latest(before);
-    const cJSON *size = NULL;
-    cJSON_ArrayForEach (size, earlier) {
-        const cJSON *request = volume_request(kube_object_find(templates_of(set), size->string));
-        if (request && volume_size_compare(request, size) < 0)
-            return true;
+    CLEANUP_JSON cJSON *lowered = json_new_object();
+    CLEANUP_FREE char *list =
+        xstrdup_or_null(before ?: kube_object_annotation(set, SIZES_EARLIER_ANNOTATION));
+    for (char *rest = list; rest;) {
+        CLEANUP_JSON cJSON *entry = earlier_sizes_latest(strsep(&rest, ","));
+        const cJSON *size = entry->child;
+        const cJSON *request =
+            size ? volume_request(kube_object_find(templates_of(set), size->string)) : NULL;
+        int order = request ? volume_size_compare(request, size) : 0;
+        if (order < 0)
+            json_set_str(lowered, size->string, size->valuestring);
+        else if (order > 0)
+            json_remove(lowered, size->string);
     }
-    return false;
+    return lowered->child != NULL;
 }
 
 bool sizes_exceed(const cJSON *live, const cJSON *manifest)

@@ -24,7 +24,8 @@ int sizes_read(const cJSON *set, cJSON **ret_declared, struct error **err);
 /* Raises the claim templates of a StatefulSet that becomes a NeoSet, which ignores the annotation. Errors:
  * those of sizes_read(). */
 int sizes_move_to_templates(cJSON *set, struct error **err);
-/* A claim template is smaller than in `before`, an earlier value of SIZES_ANNOTATION or NULL. */
+/* A claim template is smaller than in `before`, an earlier value of SIZES_ANNOTATION. If that is NULL, as
+ * after a restart, the last other size in SIZES_EARLIER_ANNOTATION counts. */
 bool sizes_are_below(const cJSON *set, const char *before);
 /* Whether the live StatefulSet declares more than a manifest that does not set the annotation itself. */
 bool sizes_exceed(const cJSON *live, const cJSON *manifest);

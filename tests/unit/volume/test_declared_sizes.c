@@ -954,6 +954,14 @@ SCENARIO(a_size_below_the_volumes_is_a_warning)
     deploy("data=4Gi");
     run_for(60);
     assert_null(strstr(events(), "a smaller volume of 4Gi"));
+    edit(SET, "metadata: {annotations: {" SIZES_EARLIER_ANNOTATION ": 'data=32Gi,data=3Gi,data=4Gi'}}");
+    start_for_pvcs_alone();
+    run_for(60);
+    assert_null(strstr(events(), "a smaller volume of 4Gi"));
+    deploy("data=2Gi");
+    start_for_pvcs_alone();
+    run_for(60);
+    assert_contains(events(), "a smaller volume of 2Gi");
     deploy(NULL);
     run_for(60);
     assert_contains(events(), "a smaller volume of 1Gi");
