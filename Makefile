@@ -60,7 +60,7 @@ PROGRAM_SOURCES := $(PROGRAMS:%=src/cmd/%.c)
 LIBRARY_SOURCES := $(filter-out $(PROGRAM_SOURCES),$(call sources,src/*/*.c src/*/*/*.c src/*/*/*/*.c))
 KUBESIM_SOURCES := $(filter-out tools/kubesim/main.c,$(wildcard tools/kubesim/*.c))
 TEST_LIBRARY_SOURCES := $(call sources,tests/lib/*.c) tests/replay/trace.c
-TEST_SOURCES := $(call sources,tests/unit/*/test_*.c tests/sim/test_*.c tests/power/test_*.c tests/hostile/test_*.c)
+TEST_SOURCES := $(call sources,tests/unit/*/test_*.c tests/sim/test_*.c tests/days/test_*.c tests/power/test_*.c tests/hostile/test_*.c)
 FUZZ_SOURCES := $(call sources,tests/fuzz/fuzz_*.c)
 
 # A variant compiles only the files that use its macros or get an injected bug. All of src/control does, through gateway/internal.h.
@@ -100,7 +100,7 @@ tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/sim $(BUILD)/story-sim $(BUILD)/p
 # Tests include the headers of tests/lib without a folder.
 $(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
 # Optimizing a test takes longer than running it. The simulation, tests/lib and the benchmarks stay optimized.
-$(foreach folder,unit hostile power volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
+$(foreach folder,unit days hostile power volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
 
 COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/% src/ctl/%,$(LIBRARY_SOURCES)) tests/resume/injected_crash.c)
 $(COMMAND_OBJECTS): CPPFLAGS += -DNEOSET_BRIDGE=$(BRIDGE)
@@ -182,6 +182,7 @@ $(TESTS): EXTRA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka -lssl $(TEST
 $(TESTS): $(BUILD)/%: $(if $(filter guards,$(VARIANT)),$(BASE),$(BUILD))/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 
+$(BUILD)/tests/days/test_days: $(call object,$(filter-out tests/days/test_%.c,$(wildcard tests/days/*.c)))
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
 $(BUILD)/tests/sim/test_look_back $(BUILD)/tests/sim/test_settings: $(call object,$(filter-out tests/sim/test_%.c %/main.c,$(wildcard tests/sim/*.c)))
 

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Checks which times are incidents, and runs the other checks. */
+#include "checks.h"
+
+#include "journal/members.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+void check_fail(struct check *check, const char *format, ...)
+{
+    check->faults++;
+    if (!check->out)
+        return;
+    fprintf(check->out, "day %u: ", check->day->seed);
+    va_list arguments;
+    va_start(arguments, format);
+    vfprintf(check->out, format, arguments);
+    va_end(arguments);
+    fputc('\n', check->out);
+}
+
+bool check_is_fully_recorded(const struct check *check, struct period period)
+{
+    const struct day *day = check->day;
+    const cJSON *row = NULL;
+    cJSON_ArrayForEach (row, check->reports->members)
+        if (json_int64_or(row, "folded", 0) > 0 &&
+            period_overlaps(row_period(day, row, "begun", "ended"), period))
+            return false;
+    /* A reader cannot know how long a killed recorder outlived its last sign of life, or its last fold. */
+    period.until_us += MEMBER_FOLD_S * US_PER_S;
+    return recorders_saw(day, period);
+}
+
+static bool may_be_incident(const struct day *day, struct period period)
+{
+    for (size_t i = 0; i < day->episode_count; i++)
+        if (day->episodes[i].may_be_incident &&
+            period_overlaps(day->episodes[i].time, period_widen(period, EDGE_US)))
+            return true;
+    return false;
+}
+
+static const char *episode_at(const struct day *day, int64_t at_us)
+{
+    size_t i = day->episode_count - 1;
+    while (i > 0 && day->episodes[i].time.since_us > at_us + EDGE_US)
+        i--;
+    return day->episodes[i].name;
+}
+
+static void check_incident(struct check *check, const cJSON *row)
+{
+    const struct day *day = check->day;
+    struct period time = row_period(day, row, "begun", "ended");
+    const char *fault = NULL;
+    if (!may_be_incident(day, time))
+        fault = "invented";
+    else if (!json_str(row, "ended"))
+        fault = "endless";
+    else if ((row_is_exact(row) || str_equal(json_str(row, "bound"), "at_least")) &&
+             !(may_be_incident(day, (struct period){time.since_us, time.since_us}) &&
+               may_be_incident(day, (struct period){time.until_us, time.until_us})))
+        fault = "overlong";
+    if (fault)
+        check_fail(check, "%s: the incident from %s to %s (%s), in %s", fault, day_clock(time.since_us).text,
+                   day_clock(time.until_us).text, json_str(row, "reason") ?: "no reason",
+                   episode_at(day, time.since_us));
+}
+
+static bool lies_in_incident(const struct check *check, struct period failure)
+{
+    const cJSON *row = NULL;
+    cJSON_ArrayForEach (row, check->reports->incidents) {
+        /* The kubelet takes a moment to report a failure. */
+        struct period time = period_widen(row_period(check->day, row, "begun", "ended"), 2 * EDGE_US);
+        if (period_has(time, failure.since_us) && period_has(time, failure.until_us))
+            return true;
+    }
+    return false;
+}
+
+int check_day(const struct day *day, const struct reports *reports, FILE *out)
+{
+    struct check check = {.day = day, .reports = reports, .out = out};
+    const cJSON *row = NULL;
+    cJSON_ArrayForEach (row, reports->incidents)
+        check_incident(&check, row);
+    for (size_t i = 0; i < day->failure_count; i++) {
+        struct period time = day->failures[i].time;
+        if (recorders_saw(day, day->failures[i].evidence) && !lies_in_incident(&check, time))
+            check_fail(&check, "missed: no incident has the failure from %s to %s, in %s",
+                       day_clock(time.since_us).text, day_clock(time.until_us).text,
+                       episode_at(day, time.since_us));
+    }
+    check_figures(&check);
+    check_page(&check);
+    return check.faults;
+}

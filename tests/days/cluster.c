@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The simulated cluster of a day: a user's requests, and the readiness probes of the database. */
+#include "../unit/neoset/cluster_scene.h"
+#include "day.h"
+
+#define CONTAINERS "containers: [{name: db, image: '%s', readinessProbe: {tcpSocket: {port: 1}}}]"
+#define CLAIMS                                                                                               \
+    ", volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce],"                 \
+    " resources: {requests: {storage: 1Gi}}}}]"
+
+int64_t cluster_now_us(const struct day *day)
+{
+    return env_wall_us(day->scene->world);
+}
+
+static void take_change(void *context, const struct kubesim_change *change)
+{
+    struct day *day = context;
+    truth_take_change(&day->truth, change, cluster_now_us(day));
+}
+
+/* The server keeps managedFields, which date an edit, only with an audit log. */
+static void ignore_audit(void *context, const char *line, size_t length)
+{
+    (void)context;
+    (void)line;
+    (void)length;
+}
+
+void cluster_make(struct day *day)
+{
+    struct scene *scene = day->scene = xcalloc(1, sizeof(*scene));
+    journal_fixture_setup(&scene->files);
+    scene->world = scene->files.env;
+    env_sim_reseed(scene->world, day->seed);
+    env_sim_on_route(scene->world, latency, NULL);
+    scene->server = sim_server_make_watched(
+        scene->world,
+        &(struct sim_server_hooks){.changed = take_change, .audited = ignore_audit, .context = day});
+    struct kubelet_options kubelet = {.seed = day->seed, .node_count = 3, .caller_answers_probes = true};
+    kubelet_options_real(&kubelet);
+    sim_server_attach_kubelet(scene->server, &kubelet);
+    cluster_begin(scene);
+    create("/api/v1/namespaces", "{apiVersion: v1, kind: Namespace, metadata: {name: neo}}");
+    if (day->settings.is_neoset)
+        sim_server_apply_file(scene->server, "deploy/crd.yaml");
+    else
+        kubesim_run_statefulsets(sim_server_kubesim(scene->server));
+    if (day->settings.has_volumes) {
+        sim_server_apply_file(scene->server, "tools/kubesim/storage-class.yaml");
+        kubesim_run_volumes(sim_server_kubesim(scene->server));
+    }
+    recorders_make(day, scene->files.folder);
+}
+
+void cluster_free(struct day *day)
+{
+    void *scene = day->scene;
+    if (scene)
+        cluster_teardown(&scene);
+}
+
+static void answer_probe(struct day *day, int ordinal)
+{
+    struct kubelet *kubelet = sim_server_kubelet(day->scene->server);
+    struct container *container = &day->containers[ordinal];
+    const char *uid = day->truth.uids[ordinal];
+    struct kubelet_truth seen;
+    if (!*uid || kubelet_see_truth(kubelet, uid, &seen, 1) == 0 || !seen.running)
+        return;
+    if (!str_equal(uid, container->uid) || seen.restarts != container->restarts) {
+        *container = (struct container){.restarts = seen.restarts};
+        memcpy(container->uid, uid, sizeof(container->uid));
+    }
+    bool is_standby = day->settings.has_standbys && ordinal != day->active && ordinal != day->successor;
+    bool passes = container->age_s++ >= day->settings.startup_s && !is_standby &&
+                  !(day->failing & 1U << ordinal) && !strstr(seen.image, "unready");
+    if (passes != container->passes)
+        kubelet_answer_probe(kubelet, uid, passes, cluster_now_us(day));
+    container->passes = passes;
+}
+
+void cluster_run_second(struct day *day)
+{
+    for (int i = 0; i < PODS_MAX; i++)
+        answer_probe(day, i);
+    run_for(1);
+    /* Kubernetes stores whole seconds, so changes must also fall between them. */
+    pass(day->scene, 7 * US_PER_MS);
+}
+
+static const char *workloads(const struct day *day)
+{
+    return day->settings.is_neoset ? SETS_PATH : APPS "/statefulsets";
+}
+
+void cluster_create_workload(struct day *day, int replicas)
+{
+    const struct settings *settings = &day->settings;
+    day_log(day, "create with %d of %s", replicas, day->image);
+    create(workloads(day),
+           TEXT("{apiVersion: %s, metadata: {name: db}, spec: {replicas: %d, serviceName: db,"
+                " podManagementPolicy: %s, updateStrategy: {type: %s}, selector: {matchLabels: {app: db}},"
+                " template: {metadata: {labels: {app: db}}, spec: {" CONTAINERS "}}%s}}",
+                settings->is_neoset ? "apps.neo.io/v1alpha1, kind: NeoSet" : "apps/v1, kind: StatefulSet",
+                replicas, settings->is_parallel ? "Parallel" : "OrderedReady", settings->strategy, day->image,
+                settings->has_volumes ? CLAIMS : ""));
+}
+
+void cluster_delete_workload(struct day *day, const char *propagation)
+{
+    day_log(day, "delete the workload (%s)", propagation);
+    const char *path = TEXT("%s/db", workloads(day));
+    request("DELETE", path, KUBE_JSON,
+            TEXT("{apiVersion: v1, kind: DeleteOptions, propagationPolicy: %s}", propagation));
+    for (int i = 0; i < 600 && exists(path); i++)
+        day_wait(day, 1);
+}
+
+static void change_spec(const struct day *day, const char *spec)
+{
+    request("PATCH", TEXT("%s/db?fieldManager=helm", workloads(day)), KUBE_MERGE, TEXT("{spec: {%s}}", spec));
+}
+
+void cluster_scale(struct day *day, int replicas)
+{
+    day_log(day, "scale to %d", replicas);
+    change_spec(day, TEXT("replicas: %d", replicas));
+}
+
+void cluster_deploy(struct day *day)
+{
+    day_log(day, "deploy %s", day->image);
+    change_spec(day, TEXT("template: {spec: {" CONTAINERS "}}", day->image));
+}
+
+bool cluster_pod_is_updated(const struct day *day, int ordinal)
+{
+    struct kubelet_truth seen;
+    return kubelet_see_truth(sim_server_kubelet(day->scene->server), day->truth.uids[ordinal], &seen, 1) >
+               0 &&
+           str_equal(seen.image, day->image);
+}
+
+void cluster_delete_pod(struct day *day, int ordinal)
+{
+    if (!*day->truth.uids[ordinal])
+        return;
+    day_log(day, "delete db-%d", ordinal);
+    delete_object(TEXT(PODS_PATH "/db-%d", ordinal));
+}
+
+void cluster_evict_pod(struct day *day, int ordinal)
+{
+    if (!*day->truth.uids[ordinal])
+        return;
+    day_log(day, "evict db-%d", ordinal);
+    request("POST", TEXT(PODS_PATH "/db-%d/eviction", ordinal), KUBE_JSON,
+            TEXT("{apiVersion: policy/v1, kind: Eviction, metadata: {name: db-%d}}", ordinal));
+}
+
+void cluster_kill_container(struct day *day, int ordinal)
+{
+    day_log(day, "kill the container of db-%d", ordinal);
+    kubelet_kill_container(sim_server_kubelet(day->scene->server), "default", TEXT("db-%d", ordinal), "db",
+                           cluster_now_us(day));
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * One generated day of the workload default/db, in virtual time. README.md describes the parts. */
+#pragma once
+
+#include "truth.h"
+
+#include "base/buf.h"
+
+enum { RECORDERS_MAX = 2 };
+
+/* What the seed decides before the day begins. */
+struct settings {
+    bool is_neoset;
+    bool is_parallel;
+    bool has_volumes;
+    bool has_standbys; /* only one pod is Ready at a time, as in Vault */
+    bool is_healthy;   /* no failure is injected */
+    bool is_disrupted; /* recorders are killed and stopped */
+    const char *strategy;
+    int replicas;
+    int startup_s;
+    int recorders;
+    enum { START_FIRST, START_LATE, START_AFTER } start; /* of the recorders; a NeoSet needs START_FIRST */
+};
+
+/* Begins and ends with a healthy workload. */
+struct episode {
+    const char *name;
+    struct period time;
+    bool may_be_incident;
+};
+
+struct failure {
+    struct period time;     /* throughout which the workload was failing */
+    struct period evidence; /* a recorder that led all this time must know that */
+};
+
+struct day {
+    unsigned seed;
+    uint64_t draws;
+    struct settings settings;
+    struct period time;
+    struct buf log;
+    struct truth truth;
+
+    /* cluster.c */
+    struct scene *scene;
+    unsigned failing; /* the pods whose readiness probe fails */
+    int active;       /* with standbys: the pod that is none */
+    int successor;    /* the same, except in a handover */
+    struct container {
+        char uid[40];
+        int restarts, age_s;
+        bool passes;
+    } containers[PODS_MAX];
+
+    /* episodes.c */
+    int release;
+    char image[32];
+    bool has_flapped;
+    struct episode *episodes;
+    size_t episode_count;
+    struct failure *failures;
+    size_t failure_count;
+
+    /* recorders.c */
+    struct program *programs;
+    char *journals[RECORDERS_MAX];
+    int64_t start_us[RECORDERS_MAX]; /* when one that does not run will start */
+    int64_t disrupt_us;              /* 0: no disruption is due */
+    struct period *gaps;             /* without a leader; the first is the time before any */
+    size_t gap_count;
+};
+
+/* day.c. The caller may change the settings before it plays the day. */
+struct day *day_draw(unsigned seed);
+void day_play(struct day *day);
+void day_free(struct day *day);
+int day_between(struct day *day, int low, int high);
+bool day_one_in(struct day *day, int count);
+void day_wait(struct day *day, int seconds);
+void day_log(struct day *day, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Prints the settings, the log and the truth. */
+void day_print(const struct day *day);
+struct clock_text {
+    char text[TIME_TEXT_SIZE];
+};
+struct clock_text day_clock(int64_t at_us);
+
+/* cluster.c */
+void cluster_make(struct day *day);
+void cluster_free(struct day *day);
+int64_t cluster_now_us(const struct day *day);
+void cluster_run_second(struct day *day);
+void cluster_create_workload(struct day *day, int replicas);
+void cluster_delete_workload(struct day *day, const char *propagation);
+void cluster_scale(struct day *day, int replicas);
+/* Puts day->image into the template. */
+void cluster_deploy(struct day *day);
+bool cluster_pod_is_updated(const struct day *day, int ordinal);
+void cluster_delete_pod(struct day *day, int ordinal);
+void cluster_evict_pod(struct day *day, int ordinal);
+void cluster_kill_container(struct day *day, int ordinal);
+
+/* episodes.c */
+void episodes_play(struct day *day);
+
+/* recorders.c. For a NeoSet, they are its controllers. */
+void recorders_make(struct day *day, const char *folder);
+/* Those that do not run start within that time. */
+void recorders_start_in(struct day *day, int seconds);
+void recorders_run_second(struct day *day);
+void recorders_stop(struct day *day);
+bool recorders_saw(const struct day *day, struct period period);

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What neoset-audit tells a user about a day. */
+#pragma once
+
+#include "day.h"
+
+struct reports {
+    cJSON *incidents, *outages, *members; /* the rows of these exports */
+    cJSON *downtime;                      /* the figures and the bound in downtime.csv; NULL without a row */
+    char *page;                           /* the postmortem, in Markdown */
+};
+
+/* Writes the postmortem and its CSV files next to the day's journals. */
+struct reports reports_read(const struct day *day);
+void reports_done(struct reports *reports);
+
+/* Empty columns are 0 seconds, and the end of the day. */
+double row_seconds(const cJSON *row, const char *column);
+struct period row_period(const struct day *day, const cJSON *row, const char *since, const char *until);
+bool row_is_exact(const cJSON *row);

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Every figure in the history of a generated day is true. README.md says how to choose and keep days. */
+#include "checks.h"
+
+#include "journal_fixture.h"
+#include "whole_file.h"
+
+#include <glob.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include <cmocka.h>
+
+static unsigned number_from(const char *variable, unsigned fallback)
+{
+    const char *text = getenv(variable);
+    if (!text)
+        return fallback;
+    char *end = NULL;
+    long number = strtol(text, &end, 10);
+    if (*end || number < 1 || number > INT32_MAX)
+        fail_msg("%s must be a positive number, not '%s'", variable, text);
+    return (unsigned)number;
+}
+
+static void copy_into(const char *folder, const char *source)
+{
+    size_t length = 0;
+    CLEANUP_FREE char *bytes = whole_file(source, &length);
+    CLEANUP_FREE char *path = xasprintf("%s/%s", folder, basename(source));
+    FILE *file = fopen(path, "we");
+    if (!file || fwrite(bytes, 1, length, file) != length || fclose(file) != 0)
+        fail_msg("cannot write %s: set KEEP to a writable directory", path);
+}
+
+static void keep(const struct day *day, const char *parent)
+{
+    const char *journal = day->journals[0];
+    CLEANUP_FREE char *folder = xasprintf("%s/%u", parent, day->seed);
+    CLEANUP_FREE char *pattern = xasprintf("%.*s*", (int)(basename(journal) - journal), journal);
+    (void)mkdir(parent, 0700);
+    (void)mkdir(folder, 0700);
+    glob_t files;
+    assert_int_equal(glob(pattern, 0, NULL, &files), 0);
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        copy_into(folder, files.gl_pathv[i]);
+    globfree(&files);
+    day_print(day);
+    printf("its journals and reports are in %s\n\n", folder);
+}
+
+static void the_history_of_each_day_is_true(void **state)
+{
+    (void)state;
+    unsigned first = number_from("SEED", 1), count = number_from("DAYS", 12), right = 0;
+    const char *folder = getenv("KEEP");
+    for (unsigned seed = first; seed < first + count; seed++) {
+        struct day *day = day_draw(seed);
+        day_play(day);
+        struct reports reports = reports_read(day);
+        bool is_right = check_day(day, &reports, stdout) == 0;
+        right += is_right;
+        if (folder && (!is_right || count == 1))
+            keep(day, folder);
+        reports_done(&reports);
+        day_free(day);
+        fflush(stdout);
+    }
+    print_message("%u of %u days are right (seeds %u to %u)\n", right, count, first, first + count - 1);
+    assert_int_equal(right, count);
+}
+
+enum lie { NO_INCIDENT, INCIDENT, OUTAGE, DOWNTIME, NEEDLESS_BOUND, HEADLINE, PICTURE, LIE_COUNT };
+
+static char *find(char *page, const char *text)
+{
+    char *found = strstr(page, text);
+    ENSURE(found);
+    return found;
+}
+
+static void falsify(struct reports *reports, enum lie lie)
+{
+    if (lie == NO_INCIDENT)
+        cJSON_DeleteItemFromArray(reports->incidents, 0);
+    else if (lie == INCIDENT)
+        json_remove(reports->incidents->child, "below_desired_s");
+    else if (lie == OUTAGE)
+        json_remove(reports->outages->child, "duration_s");
+    else if (lie == DOWNTIME)
+        json_remove(reports->downtime, "none_ready_s");
+    else if (lie == NEEDLESS_BOUND)
+        json_set_str(reports->downtime, "bound", "at_least");
+    else if (lie == HEADLINE)
+        find(reports->page, "down for ")[strlen("down for ")] ^= 1;
+    else
+        find(find(reports->page, "```"), "0000000000")[5] = '1';
+}
+
+static void a_false_report_is_detected(void **state)
+{
+    (void)state;
+    enum { SEED_OF_A_FULL_OUTAGE = 3 };
+    struct day *day = day_draw(SEED_OF_A_FULL_OUTAGE);
+    day_play(day);
+    for (enum lie lie = 0; lie < LIE_COUNT; lie++) {
+        struct reports reports = reports_read(day);
+        assert_int_equal(check_day(day, &reports, stdout), 0);
+        falsify(&reports, lie);
+        assert_int_not_equal(check_day(day, &reports, NULL), 0);
+        reports_done(&reports);
+    }
+    day_free(day);
+}
+
+int main(void)
+{
+    journal_fixture_use_memory();
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_false_report_is_detected),
+                                       cmocka_unit_test(the_history_of_each_day_is_true)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

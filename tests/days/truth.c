@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "truth.h"
+
+#include "kube/object.h"
+
+#include <stdio.h>
+
+static void take_pod(struct truth *truth, int ordinal, const cJSON *pod)
+{
+    snprintf(truth->uids[ordinal], sizeof(truth->uids[ordinal]), "%s", pod ? kube_object_uid(pod) : "");
+    truth->now.serving &= ~(1U << ordinal);
+    if (pod && kube_object_condition_is_true(pod, "Ready") && !kube_object_is_deleting(pod))
+        truth->now.serving |= 1U << ordinal;
+}
+
+void truth_take_change(struct truth *truth, const struct kubesim_change *change, int64_t now_us)
+{
+    struct level *now = &truth->now;
+    if (str_equal(change->kind, "Pod") && strlen(change->name) == strlen("db-0"))
+        take_pod(truth, change->name[strlen("db-")] - '0', change->after);
+    else if (change->after && (str_equal(change->kind, "NeoSet") || str_equal(change->kind, "StatefulSet")))
+        now->desired = (int)json_int64_or(json_get(change->after, "spec"), "replicas", 1);
+    now->started = (now->started | now->serving) & pods_below(now->desired);
+    if (truth->count > 0) {
+        struct level *last = &truth->levels[truth->count - 1];
+        if (last->desired == now->desired && last->serving == now->serving && last->started == now->started)
+            return;
+        last->time.until_us = now_us;
+    }
+    now->time = (struct period){truth->count > 0 ? now_us : 0, INT64_MAX};
+    APPEND(truth->levels, truth->count, *now);
+}
+
+int truth_fewest(const struct truth *truth, struct period period, unsigned pods)
+{
+    int fewest = PODS_MAX;
+    for (size_t i = 0; i < truth->count; i++)
+        if (period_overlaps(truth->levels[i].time, period))
+            fewest = MIN(fewest, pods_count(truth->levels[i].serving & pods));
+    return fewest;
+}
+
+int truth_most(const struct truth *truth, struct period period, unsigned pods)
+{
+    int most = 0;
+    for (size_t i = 0; i < truth->count; i++)
+        if (period_overlaps(truth->levels[i].time, period))
+            most = MAX(most, pods_count(truth->levels[i].serving & pods));
+    return most;
+}
+
+struct period truth_outage(const struct truth *truth, struct period period, int ordinal)
+{
+    struct period whole = {0}, down = {0};
+    for (size_t i = 0; i < truth->count; i++) {
+        const struct level *level = &truth->levels[i];
+        down.until_us = level->time.until_us;
+        if (level->serving & 1U << ordinal)
+            down.since_us = down.until_us;
+        else if (period_overlaps(down, period))
+            whole = (struct period){whole.until_us ? whole.since_us : down.since_us, down.until_us};
+    }
+    return whole;
+}
