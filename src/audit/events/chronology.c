@@ -143,7 +143,7 @@ static bool is_told_by_step(const struct chronology *chronology, const struct ev
 {
     struct deleted_pod *pod = NULL;
     if (event->type == EVENT_POD_TERMINATING)
-        HASH_FIND_STR(chronology->deleted_pods, event->stretch->previous->uid, pod);
+        HASH_FIND_STR(chronology->deleted_pods, event->state->previous->uid, pod);
     return pod != NULL;
 }
 
@@ -291,13 +291,13 @@ static bool is_repeated_edit(const struct events *events, const struct event *ev
 /* An expansion that neoset requested has its own event. */
 static bool is_repeated_expansion(const struct events *events, const struct event *event)
 {
-    if (event->type != EVENT_PVC_EXPANDED || !event->stretch)
+    if (event->type != EVENT_PVC_EXPANDED || !event->state)
         return false;
     const struct event *other = event;
     while (other > events->items && event->at_us - other[-1].at_us < SETTLE_US)
         other--;
     for (; other < events->items + events->count && other->at_us - event->at_us < SETTLE_US; other++)
-        if (other->type == event->type && !other->stretch && str_equal(other->name, event->name) &&
+        if (other->type == event->type && !other->state && str_equal(other->name, event->name) &&
             str_equal(other->namespace, event->namespace))
             return true;
     return false;

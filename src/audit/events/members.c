@@ -9,95 +9,95 @@
 #define SLACK_US (2 * US_PER_S)
 #define LONG_TERMINATION_US (20 * US_PER_S)
 
-static struct event event_of(const struct stretch *stretch, enum event_type type,
+static struct event event_of(const struct member_state *state, enum event_type type,
                              enum event_severity severity)
 {
     return (struct event){.type = type,
                           .severity = severity,
-                          .at_us = stretch->since_us,
-                          .namespace = stretch->namespace,
-                          .owner = stretch->owner,
+                          .at_us = state->since_us,
+                          .namespace = state->namespace,
+                          .owner = state->owner,
                           .kind = "Pod",
-                          .name = stretch->pod,
-                          .stretch = stretch};
+                          .name = state->pod,
+                          .state = state};
 }
 
 /* The StatefulSet controller and a user delete a pod in the same way. Only its successor can rule out the
  * first. */
-static const char *deleter_text(const struct workload *workload, const struct stretch *stretch)
+static const char *deleter_text(const struct workload *workload, const struct member_state *state)
 {
-    if (stretch->is_found)
+    if (state->is_found)
         return " at about this time, unobserved";
-    if (!model_is_statefulset(stretch->owner))
+    if (!model_is_statefulset(state->owner))
         return " by another client";
-    const struct stretch *own = stretches_at(&workload->own, stretch->since_us), *next = stretch;
-    while (next && (!next->uid || str_equal(next->uid, stretch->previous->uid)))
-        next = stretch_next(next);
-    if ((own && own->is_on_delete) || (next && str_equal(next->revision, stretch->previous->revision)))
+    const struct member_state *own = states_at(&workload->own, state->since_us), *next = state;
+    while (next && (!next->uid || str_equal(next->uid, state->previous->uid)))
+        next = state_next(next);
+    if ((own && own->is_on_delete) || (next && str_equal(next->revision, state->previous->revision)))
         return " outside a rolling update";
     return next ? ", and recreated with a changed template" : "";
 }
 
 static void add_deletion(struct events *events, const struct workload *workload,
-                         const struct stretch *stretch)
+                         const struct member_state *state)
 {
-    const struct stretch *old = stretch->previous;
-    bool is_same = str_equal(old->uid, stretch->uid);
-    if (stretch_is_deleted(old) || (is_same && !stretch->is_terminating) ||
-        workload_find_absence(workload, stretch->pod, stretch->since_us, stretch->since_us + SLACK_US))
+    const struct member_state *old = state->previous;
+    bool is_same = str_equal(old->uid, state->uid);
+    if (state_is_deleted(old) || (is_same && !state->is_terminating) ||
+        workload_find_absence(workload, state->pod, state->since_us, state->since_us + SLACK_US))
         return;
-    const char *reason = (is_same ? stretch : old)->reason ?: "",
-               *node = text_or((is_same ? stretch : old)->node, "no node");
-    struct event event = event_of(stretch, EVENT_POD_TERMINATING, EVENT_WARNING);
+    const char *reason = (is_same ? state : old)->reason ?: "",
+               *node = text_or((is_same ? state : old)->node, "no node");
+    struct event event = event_of(state, EVENT_POD_TERMINATING, EVENT_WARNING);
     if (str_equal(reason, MEMBERS_EVICTED)) {
         event.severity = old->volume_count > 0 && old->volumes->is_terminating ? EVENT_INFO : EVENT_WARNING;
         events_add(events, event, "Pod %s was evicted from %s", old->pod, node);
     } else if (strstr(reason, "By")) {
         events_add(events, event, "Pod %s was deleted from %s (%s)", old->pod, node, reason);
-    } else if (stretch->is_update) {
+    } else if (state->is_update) {
         event.type = EVENT_POD_DELETED;
         event.severity = EVENT_INFO;
         events_add(events, event, "Pod %s was deleted by Kubernetes for a rolling update", old->pod);
     } else {
-        events_add(events, event, "Pod %s was deleted%s", old->pod, deleter_text(workload, stretch));
+        events_add(events, event, "Pod %s was deleted%s", old->pod, deleter_text(workload, state));
     }
 }
 
-static void add_removal(struct events *events, const struct stretch *stretch)
+static void add_removal(struct events *events, const struct member_state *state)
 {
-    const struct stretch *first = stretch->previous;
-    if (!first->is_terminating || str_equal(first->uid, stretch->uid) || stretch->is_found)
+    const struct member_state *first = state->previous;
+    if (!first->is_terminating || str_equal(first->uid, state->uid) || state->is_found)
         return;
     while (first->previous && first->previous->is_terminating && str_equal(first->previous->uid, first->uid))
         first = first->previous;
-    struct event event = event_of(stretch, EVENT_POD_GONE, EVENT_INFO);
-    event_set_duration(&event, stretch->since_us - first->since_us, BOUND_EXACT);
+    struct event event = event_of(state, EVENT_POD_GONE, EVENT_INFO);
+    event_set_duration(&event, state->since_us - first->since_us, BOUND_EXACT);
     if (event.duration_us >= LONG_TERMINATION_US)
-        events_add(events, event, "Pod %s was gone, after terminating for %s", stretch->pod,
+        events_add(events, event, "Pod %s was gone, after terminating for %s", state->pod,
                    phrase_duration(event.duration_us, event.bound).text);
 }
 
-static void add_container(struct events *events, const struct stretch *stretch,
+static void add_container(struct events *events, const struct member_state *state,
                           const struct member_container *container)
 {
-    const struct member_container *old = stretch_find_container(stretch->previous, container->name);
-    struct event event = event_of(stretch, EVENT_POD_WARNING, EVENT_INFO);
+    const struct member_container *old = state_find_container(state->previous, container->name);
+    struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
     event.until_us = event.at_us;
     if (container->missing && !(old && str_equal(old->missing, container->missing)))
-        events_add(events, event, "Pod %s needed %s, which was missing", stretch->pod, container->missing);
+        events_add(events, event, "Pod %s needed %s, which was missing", state->pod, container->missing);
     if (container->failures == 0)
         return;
-    event = event_of(stretch, EVENT_CONTAINER_EXITED, EVENT_WARNING);
+    event = event_of(state, EVENT_CONTAINER_EXITED, EVENT_WARNING);
     event.count = container->failures;
     if (container->finished_us && event.at_us - container->finished_us > SLACK_US)
-        event.at_us = MAX(container->finished_us, stretch->previous ? stretch->previous->since_us : 0);
+        event.at_us = MAX(container->finished_us, state->previous ? state->previous->since_us : 0);
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
-    buf_addf(&text, "Pod %s exited", stretch->pod);
+    buf_addf(&text, "Pod %s exited", state->pod);
     if (container->exit_code != MODEL_UNKNOWN)
         buf_addf(&text, " with code %d", container->exit_code);
     if (container->exit_code != 0 && !str_equal(container->exit_reason ?: "Error", "Error"))
         buf_addf(&text, " (%s)", container->exit_reason);
-    if (stretch->container_count > 1)
+    if (state->container_count > 1)
         buf_addf(&text, " in container %s", container->name);
     buf_addf(&text, " on %s", container->image);
     if (container->exit_phrase)
@@ -117,47 +117,47 @@ static bool cannot_start(const struct member_container *container)
 }
 
 /* A pod's trouble names only one container. */
-static void add_waiting_containers(struct events *events, const struct stretch *stretch)
+static void add_waiting_containers(struct events *events, const struct member_state *state)
 {
-    const struct stretch *old =
-        stretch->previous && str_equal(stretch->previous->uid, stretch->uid) ? stretch->previous : NULL;
+    const struct member_state *old =
+        state->previous && str_equal(state->previous->uid, state->uid) ? state->previous : NULL;
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
     const char *started = NULL;
     int waiting = 0, waited = 0;
-    for (size_t i = 0; i < stretch->container_count; i++) {
-        const struct member_container *container = &stretch->containers[i];
-        bool has_waited = cannot_start(stretch_find_container(old, container->name));
+    for (size_t i = 0; i < state->container_count; i++) {
+        const struct member_container *container = &state->containers[i];
+        bool has_waited = cannot_start(state_find_container(old, container->name));
         waited += has_waited;
         if (cannot_start(container))
             buf_addf(&names, "%s%s", waiting++ ? " or " : "", container->name);
         else if (has_waited && !container->waiting)
             started = container->name;
     }
-    struct event event = event_of(stretch, EVENT_POD_WARNING, EVENT_INFO);
+    struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
     event.until_us = event.at_us;
     if (started && waiting > 0)
-        events_add(events, event, "Pod %s started container %s, but still not %s", stretch->pod, started,
+        events_add(events, event, "Pod %s started container %s, but still not %s", state->pod, started,
                    buf_text(&names));
     else if (waiting > MAX(waited, 1))
-        events_add(events, event, "Pod %s could not start container %s", stretch->pod, buf_text(&names));
+        events_add(events, event, "Pod %s could not start container %s", state->pod, buf_text(&names));
 }
 
-static void add_volumes(struct events *events, const struct stretch *stretch)
+static void add_volumes(struct events *events, const struct member_state *state)
 {
-    struct event event = event_of(stretch, EVENT_PVC_TERMINATING, EVENT_WARNING);
+    struct event event = event_of(state, EVENT_PVC_TERMINATING, EVENT_WARNING);
     event.kind = "PersistentVolumeClaim";
-    for (size_t i = 0; i < stretch->previous->volume_count; i++) {
-        const struct member_volume *old = &stretch->previous->volumes[i];
-        const struct member_volume *now = stretch_find_volume(stretch, old->claim);
+    for (size_t i = 0; i < state->previous->volume_count; i++) {
+        const struct member_volume *old = &state->previous->volumes[i];
+        const struct member_volume *now = state_find_volume(state, old->claim);
         event.name = old->claim;
         /* A PVC also leaves the notes with its claim template. */
         if (!old->is_terminating && now && (now->is_terminating || !str_equal(old->uid, now->uid)))
             events_add(events, event, "PVC %s was deleted", old->claim);
-        else if (!old->is_terminating && !now && !stretch->uid)
+        else if (!old->is_terminating && !now && !state->uid)
             events_add(events, event, "PVC %s was gone", old->claim);
     }
-    for (size_t i = 0; i < stretch->volume_count; i++) {
-        const struct member_volume *volume = &stretch->volumes[i];
+    for (size_t i = 0; i < state->volume_count; i++) {
+        const struct member_volume *volume = &state->volumes[i];
         event.type = volume->replaces ? EVENT_PVC_BOUND : EVENT_PVC_EXPANDED;
         event.name = volume->claim;
         event_set_problem(&event, volume->is_lost ? EVENT_ERROR : EVENT_INFO,
@@ -172,34 +172,34 @@ static void add_volumes(struct events *events, const struct stretch *stretch)
     }
 }
 
-static void add_member(struct events *events, const struct workload *workload, const struct stretch *first)
+static void add_member(struct events *events, const struct workload *workload, const struct member_state *first)
 {
-    const struct stretch *served = NULL;
+    const struct member_state *served = NULL;
     bool is_older = first->is_found || first->is_repeated;
-    for (const struct stretch *stretch = first; stretch; stretch = stretch_next(stretch)) {
-        const struct stretch *old = stretch->previous;
-        if (old && !stretch->is_released) {
-            add_deletion(events, workload, stretch);
-            add_removal(events, stretch);
-            add_volumes(events, stretch);
+    for (const struct member_state *state = first; state; state = state_next(state)) {
+        const struct member_state *old = state->previous;
+        if (old && !state->is_released) {
+            add_deletion(events, workload, state);
+            add_removal(events, state);
+            add_volumes(events, state);
         }
-        bool is_new = !stretch_has_older_pod(stretch);
-        struct event placed = event_of(stretch, EVENT_POD_SCHEDULED, EVENT_INFO);
-        placed.at_us = stretch_placed_us(stretch);
-        if (is_new && stretch->node && !(old && old->node && str_equal(old->uid, stretch->uid)))
-            events_add(events, placed, "Pod %s was placed on %s with %s", stretch->pod, stretch->node,
-                       stretch_image(stretch));
-        for (size_t i = 0; i < stretch->container_count; i++)
-            add_container(events, stretch, &stretch->containers[i]);
-        add_waiting_containers(events, stretch);
+        bool is_new = !state_has_older_pod(state);
+        struct event placed = event_of(state, EVENT_POD_SCHEDULED, EVENT_INFO);
+        placed.at_us = state_placed_us(state);
+        if (is_new && state->node && !(old && old->node && str_equal(old->uid, state->uid)))
+            events_add(events, placed, "Pod %s was placed on %s with %s", state->pod, state->node,
+                       state_image(state));
+        for (size_t i = 0; i < state->container_count; i++)
+            add_container(events, state, &state->containers[i]);
+        add_waiting_containers(events, state);
         /* Any other start ends an outage. */
-        if (is_new && stretch->is_ready && served != old &&
+        if (is_new && state->is_ready && served != old &&
             (served
-                 ? workload_find_absence(workload, stretch->pod, served->until_us, stretch->since_us) != NULL
+                 ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL
                  : !is_older))
-            events_add(events, event_of(stretch, EVENT_POD_READY, EVENT_INFO), "Pod %s became Ready",
-                       stretch->pod);
-        served = stretch->is_ready ? stretch : served;
+            events_add(events, event_of(state, EVENT_POD_READY, EVENT_INFO), "Pod %s became Ready",
+                       state->pod);
+        served = state->is_ready ? state : served;
     }
 }
 

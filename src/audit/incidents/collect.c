@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What counts as a symptom, and what as an action. It reads no steps. */
+ * What counts as a sign, and what as an action. It reads no steps. */
 #include "audit/incidents/incidents.h"
 
 #include "audit/model/notices.h"
@@ -13,22 +13,22 @@ static const char *keep(struct incidents *incidents, const char *text)
     return arena_copy_text(&incidents->notes.arena, text);
 }
 
-static void add_symptom(struct incidents *incidents, struct symptom symptom)
+static void add_sign(struct incidents *incidents, struct sign sign)
 {
-    const char **texts[] = {&symptom.time.namespace, &symptom.time.owner, &symptom.name, &symptom.reason,
-                            &symptom.text};
-    for (size_t i = 0; symptom.text && i < ARRAY_SIZE(texts); i++)
+    const char **texts[] = {&sign.time.namespace, &sign.time.owner, &sign.name, &sign.reason,
+                            &sign.text};
+    for (size_t i = 0; sign.text && i < ARRAY_SIZE(texts); i++)
         *texts[i] = keep(incidents, *texts[i]);
-    if (symptom.time.owner && symptom.time.namespace)
-        APPEND(incidents->symptoms, incidents->symptom_count, symptom);
+    if (sign.time.owner && sign.time.namespace)
+        APPEND(incidents->signs, incidents->sign_count, sign);
 }
 
 static void add_outages(struct incidents *incidents, const struct model_outage *outages, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         const struct model_outage *outage = &outages[i];
-        add_symptom(incidents,
-                    (struct symptom){.time = outage_time(outage),
+        add_sign(incidents,
+                    (struct sign){.time = outage_time(outage),
                                      .bound = outage->bound,
                                      .is_open = outage->is_open,
                                      .name = outage->from ?: outage->pod,
@@ -55,7 +55,7 @@ static void add_deletion(struct incidents *incidents, const struct workload *wor
                                       .is_open = standstill->is_open,
                                       .reason = MEMBERS_WORKLOAD_DELETED};
     CLEANUP_FREE char *text = xasprintf("%s was deleted with its pods", workload->owner);
-    add_symptom(incidents, (struct symptom){.time = outage_time(shortage),
+    add_sign(incidents, (struct sign){.time = outage_time(shortage),
                                             .bound = shortage->bound,
                                             .is_open = shortage->is_open,
                                             .name = owner_name(workload->owner),
@@ -66,15 +66,15 @@ static void add_deletion(struct incidents *incidents, const struct workload *wor
                                             .shortage = shortage});
 }
 
-static void add_lost_volumes(struct incidents *incidents, const struct stretch *stretch)
+static void add_lost_volumes(struct incidents *incidents, const struct member_state *state)
 {
-    for (size_t i = 0; i < stretch->volume_count; i++) {
-        if (!stretch->volumes[i].is_lost)
+    for (size_t i = 0; i < state->volume_count; i++) {
+        if (!state->volumes[i].is_lost)
             continue;
-        CLEANUP_FREE char *text = phrase_new_volume(&stretch->volumes[i]);
-        add_symptom(incidents, (struct symptom){.time = {stretch->namespace, stretch->owner,
-                                                         stretch->since_us, stretch->since_us},
-                                                .name = stretch->pod,
+        CLEANUP_FREE char *text = phrase_new_volume(&state->volumes[i]);
+        add_sign(incidents, (struct sign){.time = {state->namespace, state->owner,
+                                                         state->since_us, state->since_us},
+                                                .name = state->pod,
                                                 .reason = MEMBERS_VOLUME_LOST,
                                                 .exit_code = MODEL_UNKNOWN,
                                                 .text = text});
@@ -91,10 +91,10 @@ static void add_members(struct incidents *incidents)
         add_lost_volumes(incidents, &members->all.items[i]);
 }
 
-static struct symptom symptom_of(const struct event *event)
+static struct sign sign_of(const struct event *event)
 {
     /* The end of an operation has no label if it repeats a failure. */
-    return (struct symptom){.time = {event->namespace, event->owner, event->at_us, event->at_us},
+    return (struct sign){.time = {event->namespace, event->owner, event->at_us, event->at_us},
                             .is_point = true,
                             .noted_us = event->at_us,
                             .name = event->name,
@@ -107,18 +107,18 @@ static void add_trouble(struct incidents *incidents, const struct model_trouble 
 {
     struct events events = {0};
     trouble_add_note(&events, trouble, NULL);
-    struct symptom symptom = symptom_of(events.items);
-    symptom.release = trouble->release;
-    symptom.exit_code = trouble->exit_code;
+    struct sign sign = sign_of(events.items);
+    sign.release = trouble->release;
+    sign.exit_code = trouble->exit_code;
     /* A pod that fails after a drain was not down as planned. */
     if (trouble->outage) {
-        symptom.time.until_us = MAX(trouble->at_us, trouble->outage->up_us);
-        symptom.is_open = trouble->outage->is_open;
-        symptom.bound = trouble->outage->bound;
-        symptom.is_point = false;
+        sign.time.until_us = MAX(trouble->at_us, trouble->outage->up_us);
+        sign.is_open = trouble->outage->is_open;
+        sign.bound = trouble->outage->bound;
+        sign.is_point = false;
     }
     if (events.items->severity == EVENT_ERROR && !trouble->message) /* a stall is a notice too */
-        add_symptom(incidents, symptom);
+        add_sign(incidents, sign);
     events_done(&events);
 }
 
@@ -126,17 +126,17 @@ static void add_notice(struct incidents *incidents, const struct model_notice *n
 {
     const struct workload_time time = {notice->namespace, notice->owner, notice->at_us, notice->until_us};
     if (notice->type == EVENT_EDIT) {
-        CLEANUP_FREE char *deed = xasprintf("changed %s", text_or(notice->message, notice->name));
+        CLEANUP_FREE char *predicate = xasprintf("changed %s", text_or(notice->message, notice->name));
         APPEND(incidents->actions, incidents->action_count,
                (struct action){time, "edit", notice->message, notice->cause, notice->actor,
-                               .user = notice->user, .deed = keep(incidents, deed),
+                               .user = notice->user, .predicate = keep(incidents, predicate),
                                .changed_us = notice->changed_us});
     }
     if (!notice->blocks && notice->type != EVENT_STALLED)
         return;
     CLEANUP_FREE char *text = xasprintf("%s%s: %s", notice->type == EVENT_STALLED ? "Stalled, " : "",
                                         notice->reason, notice->message);
-    add_symptom(incidents, (struct symptom){.time = time,
+    add_sign(incidents, (struct sign){.time = time,
                                             .bound = notice->bound,
                                             .is_open = notice->is_open,
                                             .is_point = !notice->lasts,
@@ -148,21 +148,21 @@ static void add_notice(struct incidents *incidents, const struct model_notice *n
                                             .text = text});
 }
 
-/* Extends the symptom over the operation's outages that were under way: those updates did not go as planned.
+/* Extends the sign over the operation's outages that were under way: those updates did not go as planned.
  */
-static void cover_outages(struct symptom *symptom, const struct model_operation *operation)
+static void cover_outages(struct sign *sign, const struct model_operation *operation)
 {
-    int64_t at_us = symptom->time.since_us;
+    int64_t at_us = sign->time.since_us;
     for (size_t i = 0; i < operation->notes.outage_count; i++) {
         const struct model_outage *outage = &operation->notes.outages[i];
         if (outage->down_us > at_us || (!outage->is_open && outage->up_us < at_us))
             continue;
-        symptom->time.since_us = MIN(symptom->time.since_us, outage->down_us);
-        symptom->time.until_us = MAX(symptom->time.until_us, outage->up_us);
-        symptom->is_open |= outage->is_open;
-        symptom->bound |= outage->bound;
-        symptom->is_point = false;
-        symptom->operation = operation->parts[0];
+        sign->time.since_us = MIN(sign->time.since_us, outage->down_us);
+        sign->time.until_us = MAX(sign->time.until_us, outage->up_us);
+        sign->is_open |= outage->is_open;
+        sign->bound |= outage->bound;
+        sign->is_point = false;
+        sign->operation = operation->parts[0];
     }
 }
 
@@ -170,18 +170,18 @@ static void add_errors(struct incidents *incidents, const struct model_operation
 {
     for (size_t i = 0; i < operation->events.count; i++) {
         const struct event *event = &operation->events.items[i];
-        struct symptom symptom = symptom_of(event);
-        symptom.needs_undo = event->type == EVENT_POD_NOT_READY && operation->notes.outage_count > 0;
+        struct sign sign = sign_of(event);
+        sign.needs_undo = event->type == EVENT_POD_NOT_READY && operation->notes.outage_count > 0;
         bool is_note = event->type == EVENT_TROUBLE || event->type == EVENT_STALLED;
-        if (!symptom.needs_undo && (event->severity != EVENT_ERROR || is_note))
+        if (!sign.needs_undo && (event->severity != EVENT_ERROR || is_note))
             continue;
         if (event->type == EVENT_INTERRUPTED) {
-            symptom.time.until_us += event->duration_us;
-            symptom.is_point = !event->has_duration;
+            sign.time.until_us += event->duration_us;
+            sign.is_point = !event->has_duration;
         } else {
-            cover_outages(&symptom, operation);
+            cover_outages(&sign, operation);
         }
-        add_symptom(incidents, symptom);
+        add_sign(incidents, sign);
     }
 }
 
@@ -197,23 +197,23 @@ static void add_failed_start(struct incidents *incidents, const struct model_ope
     if (!first || str_equal(first->label, HISTORY_REASON_HOOK_FAILED))
         return;
     const struct journal_operation_record *record = &operation->record;
-    struct symptom symptom = symptom_of(first);
+    struct sign sign = sign_of(first);
     struct model_outage shortage;
     if (downtime_find_shortage(incidents->audit, operation, &incidents->notes.arena, &shortage)) {
-        symptom.outage = symptom.shortage = xmalloc(sizeof shortage);
-        *symptom.shortage = shortage;
-        symptom.time.until_us = MAX(first->at_us, shortage.up_us);
-        symptom.is_open = record->ended_us == 0;
-        symptom.bound = shortage.bound;
+        sign.outage = sign.shortage = xmalloc(sizeof shortage);
+        *sign.shortage = shortage;
+        sign.time.until_us = MAX(first->at_us, shortage.up_us);
+        sign.is_open = record->ended_us == 0;
+        sign.bound = shortage.bound;
     } else if (record->ended_us > first->at_us && !str_equal(record->outcome, "completed") &&
                operation->notes.outage_count == 0) {
-        symptom.time.until_us = record->ended_us;
-        symptom.bound = BOUND_AT_MOST;
+        sign.time.until_us = record->ended_us;
+        sign.bound = BOUND_AT_MOST;
     } else {
         return;
     }
-    symptom.is_point = false;
-    add_symptom(incidents, symptom);
+    sign.is_point = false;
+    add_sign(incidents, sign);
 }
 
 static bool is_foreign(const struct incidents *incidents, const struct model_operation *operation)
@@ -232,7 +232,7 @@ static void add_action(struct incidents *incidents, const struct model_operation
         return;
     CLEANUP_FREE char *subject = phrase_subject_of(operation, operation->release),
                       *changes = phrase_changes(operation);
-    CLEANUP_FREE char *deed = phrase_deed(operation), *version = phrase_version(operation);
+    CLEANUP_FREE char *predicate = phrase_action(operation), *version = phrase_version(operation);
     APPEND(incidents->actions, incidents->action_count,
            (struct action){
                .time = {keep(incidents, record->namespace), keep(incidents, operation->owner),
@@ -243,7 +243,7 @@ static void add_action(struct incidents *incidents, const struct model_operation
                .actor = keep(incidents, operation->actor),
                .user = keep(incidents, operation->user),
                .release = keep(incidents, operation->release),
-               .deed = keep(incidents, deed),
+               .predicate = keep(incidents, predicate),
                .version = keep(incidents, version),
                .from_release = keep(incidents, operation->from_release),
                .from_image = keep(incidents, record->come_from),
@@ -285,10 +285,10 @@ static int add_earlier_actions(struct audit *audit, int64_t until_us, struct inc
 {
     const struct workload_time *last = NULL;
     int r = 0;
-    for (size_t i = 0; r == 0 && i < incidents->symptom_count; i++) {
-        const struct workload_time *time = &incidents->symptoms[i].time;
+    for (size_t i = 0; r == 0 && i < incidents->sign_count; i++) {
+        const struct workload_time *time = &incidents->signs[i].time;
         const char *slash = strchr(time->owner, '/');
-        if (!slash || !incidents->symptoms[i].is_bad || (last && workload_compare(last, time) == 0))
+        if (!slash || !incidents->signs[i].is_bad || (last && workload_compare(last, time) == 0))
             continue;
         last = time;
         CLEANUP_FREE char *kind = xstrndup(time->owner, (size_t)(slash - time->owner));
@@ -300,9 +300,9 @@ static int add_earlier_actions(struct audit *audit, int64_t until_us, struct inc
 }
 
 /* Of two that begin together, a pod's outage says more. */
-static int compare_symptoms(const void *a, const void *b)
+static int compare_signs(const void *a, const void *b)
 {
-    const struct symptom *left = a, *right = b;
+    const struct sign *left = a, *right = b;
     int order = workload_time_compare(&left->time, &right->time)
                     ?: COMPARE(!left->outage || left->shortage, !right->outage || right->shortage);
     if (order == 0 && left->outage && right->outage)
@@ -369,7 +369,7 @@ int incidents_collect(struct audit *audit, const struct audit_filter *window, st
         add_notice(incidents, &notes->notices[i]);
     const struct audit_filter operations = model_operations_in(window);
     r = model_each_operation(audit, &operations, false, take_operation, incidents, err);
-    SORT(incidents->symptoms, incidents->symptom_count, compare_symptoms);
+    SORT(incidents->signs, incidents->sign_count, compare_signs);
     SORT(incidents->actions, incidents->action_count, compare_actions);
     incidents_judge(incidents);
     if (r == 0 && window->since_us)

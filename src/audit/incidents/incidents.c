@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Groups symptoms into incidents, in one pass over the symptoms and the actions. */
+ * Groups signs into incidents, in one pass over the signs and the actions. */
 #include "audit/incidents/incidents.h"
 
 #include "journal/history.h"
 
-/* Symptoms less far apart are one incident, unless the user changed the workload between them. */
+/* Signs less far apart are one incident, unless the user changed the workload between them. */
 #define APART_US (600 * US_PER_S)
 /* The deletion of a workload ends its outages, and its pods follow within this time. */
 #define PODS_FOLLOW_US (10 * US_PER_S)
@@ -28,37 +28,37 @@ size_t incidents_first_action_after(const struct incidents *incidents, struct wo
 }
 
 /* The pod failed in this incident, has not been updated since, and does not go down for this edit. */
-static bool fails_again(const struct incident *incident, const struct symptom *symptom,
+static bool fails_again(const struct incident *incident, const struct sign *sign,
                         const struct action *edit)
 {
-    const struct model_outage *outage = symptom->outage;
+    const struct model_outage *outage = sign->outage;
     if (!outage ||
         (outage->operation.id == edit->operation.id && outage->operation.journal == edit->operation.journal))
         return false;
-    for (const struct symptom *earlier = symptom; earlier-- > incident->symptoms;)
+    for (const struct sign *earlier = sign; earlier-- > incident->signs;)
         if (earlier->outage && !earlier->outage->is_failover && str_equal(earlier->outage->pod, outage->pod))
             return earlier->is_bad;
     return false;
 }
 
 static bool belongs(const struct incidents *incidents, const struct incident *incident,
-                    const struct symptom *symptom)
+                    const struct sign *sign)
 {
     const struct workload_time *time = &incident->time;
-    if (workload_compare(time, &symptom->time) != 0 || symptom->time.since_us - time->until_us >= APART_US)
+    if (workload_compare(time, &sign->time) != 0 || sign->time.since_us - time->until_us >= APART_US)
         return false;
-    size_t end = incidents_first_action_after(incidents, *time, symptom->time.since_us);
+    size_t end = incidents_first_action_after(incidents, *time, sign->time.since_us);
     for (size_t i = incidents_first_action_after(incidents, *time, time->until_us); i < end; i++)
         if (!incidents->actions[i].is_repair &&
             !(incidents->actions[i].is_deletion &&
-              symptom->time.since_us - time->until_us < PODS_FOLLOW_US) &&
-            !fails_again(incident, symptom, &incidents->actions[i]))
+              sign->time.since_us - time->until_us < PODS_FOLLOW_US) &&
+            !fails_again(incident, sign, &incidents->actions[i]))
             return false;
     return true;
 }
 
 /* After a crash loop, Stalled stays until the pod has been Ready for a while. */
-static bool outlasts_crashes(const struct incident *incident, const struct symptom *stall)
+static bool outlasts_crashes(const struct incident *incident, const struct sign *stall)
 {
     const struct model_outage *outage = incident->last ? incident->last->outage : NULL;
     if (!stall->is_stall || !str_equal(stall->reason, "Blocked") || !outage ||
@@ -66,52 +66,52 @@ static bool outlasts_crashes(const struct incident *incident, const struct sympt
         stall->time.until_us - outage->up_us >= APART_US)
         return false;
     for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++) {
-        const struct stretch *state = stretches_at(&incident->workload->members[i], stall->time.until_us - 1);
+        const struct member_state *state = states_at(&incident->workload->members[i], stall->time.until_us - 1);
         if (state && state->uid && !state->is_ready)
             return false;
     }
     return incident->workload != NULL;
 }
 
-static void extend(struct incident *incident, const struct symptom *symptom)
+static void extend(struct incident *incident, const struct sign *sign)
 {
-    incident->symptom_count = (size_t)(symptom - incident->symptoms) + 1;
-    incident->has_bad_outage |= symptom->outage || (symptom->noted_us && !symptom->is_point);
-    incident->lost_volumes += str_equal(symptom->reason, MEMBERS_VOLUME_LOST);
-    if (!incident->release && str_equal(symptom->name, incident->symptoms->name))
-        incident->release = symptom->release;
+    incident->sign_count = (size_t)(sign - incident->signs) + 1;
+    incident->has_bad_outage |= sign->outage || (sign->noted_us && !sign->is_point);
+    incident->lost_volumes += str_equal(sign->reason, MEMBERS_VOLUME_LOST);
+    if (!incident->release && str_equal(sign->name, incident->signs->name))
+        incident->release = sign->release;
     /* What is open lasts until the journal's last entry, which can be the end of something else. */
-    bool must_be_later = symptom->is_point || (incident->last && incident->last->is_open);
-    if (symptom->time.until_us < incident->time.until_us + must_be_later ||
-        outlasts_crashes(incident, symptom))
+    bool must_be_later = sign->is_point || (incident->last && incident->last->is_open);
+    if (sign->time.until_us < incident->time.until_us + must_be_later ||
+        outlasts_crashes(incident, sign))
         return;
-    if (!incident->last || symptom->outage || symptom->is_open ||
-        symptom->time.until_us > incident->time.until_us)
-        incident->last = symptom;
-    incident->time.until_us = symptom->time.until_us;
-    incident->has_end = !symptom->is_open && !symptom->is_point;
-    incident->bound = symptom->is_point ? BOUND_AT_LEAST : symptom->bound;
+    if (!incident->last || sign->outage || sign->is_open ||
+        sign->time.until_us > incident->time.until_us)
+        incident->last = sign;
+    incident->time.until_us = sign->time.until_us;
+    incident->has_end = !sign->is_open && !sign->is_point;
+    incident->bound = sign->is_point ? BOUND_AT_LEAST : sign->bound;
 }
 
 static void sum_impact(struct incidents *incidents, struct incident *incident)
 {
     const struct workload_time *time = &incident->time;
-    const struct symptom *symptom = incident->symptoms, *end = incidents->symptoms + incidents->symptom_count;
-    while (symptom > incidents->symptoms && workload_compare(&symptom[-1].time, time) == 0 &&
-           symptom[-1].time.since_us >= time->since_us - PLANNED_OUTAGE_MAX_US)
-        symptom--;
+    const struct sign *sign = incident->signs, *end = incidents->signs + incidents->sign_count;
+    while (sign > incidents->signs && workload_compare(&sign[-1].time, time) == 0 &&
+           sign[-1].time.since_us >= time->since_us - PLANNED_OUTAGE_MAX_US)
+        sign--;
     CLEANUP_FREE struct model_outage *outages = NULL;
     size_t count = 0;
-    for (; symptom < end && workload_compare(&symptom->time, time) == 0 &&
-           symptom->time.since_us <= time->until_us;
-         symptom++) {
-        bool is_inside = symptom->time.until_us > time->since_us && symptom->time.since_us < time->until_us;
-        if (!symptom->outage || !(is_inside || (symptom->is_bad && symptom >= incident->symptoms)))
+    for (; sign < end && workload_compare(&sign->time, time) == 0 &&
+           sign->time.since_us <= time->until_us;
+         sign++) {
+        bool is_inside = sign->time.until_us > time->since_us && sign->time.since_us < time->until_us;
+        if (!sign->outage || !(is_inside || (sign->is_bad && sign >= incident->signs)))
             continue;
-        if (symptom->outage->is_overlap)
-            incident->overlap_us += symptom->time.until_us - symptom->time.since_us;
+        if (sign->outage->is_overlap)
+            incident->overlap_us += sign->time.until_us - sign->time.since_us;
         else
-            APPEND(outages, count, *symptom->outage);
+            APPEND(outages, count, *sign->outage);
     }
     const struct audit_filter range = {.since_us = time->since_us, .until_us = time->until_us};
     if (count > 0)
@@ -119,16 +119,16 @@ static void sum_impact(struct incidents *incidents, struct incident *incident)
 }
 
 /* The pod's state when it went down, if it got another revision only afterwards. */
-static const struct stretch *find_outdated(const struct incident *incident)
+static const struct member_state *find_outdated(const struct incident *incident)
 {
-    const struct symptom *first = incident->symptoms;
-    const struct stretches *member = workload_find_member(incident->workload, first->name);
-    const struct stretch *before = first->outage ? stretches_at(member, first->time.since_us - 1) : NULL;
+    const struct sign *first = incident->signs;
+    const struct member_states *member = workload_find_member(incident->workload, first->name);
+    const struct member_state *before = first->outage ? states_at(member, first->time.since_us - 1) : NULL;
     int64_t until_us = incident->action_count > 0 && !incident->actions->is_repair
                            ? MIN(first->time.until_us, incident->actions->time.since_us - US_PER_S)
                            : first->time.until_us;
-    for (const struct stretch *later = before; later && later->since_us <= until_us;
-         later = stretch_next(later))
+    for (const struct member_state *later = before; later && later->since_us <= until_us;
+         later = state_next(later))
         if (later->uid && !str_equal(later->uid, before->uid))
             return str_equal(later->revision, before->revision) ? NULL : before;
     return NULL;
@@ -138,13 +138,13 @@ static const struct stretch *find_outdated(const struct incident *incident)
  */
 static void find_release(struct incident *incident, const struct action *rollout)
 {
-    const struct symptom *first = incident->symptoms;
+    const struct sign *first = incident->signs;
     struct model_part part = first->outage ? first->outage->operation : first->operation;
     bool is_update = part.id == rollout->operation.id && part.journal == rollout->operation.journal;
-    const struct stretch *outdated = is_update ? NULL : find_outdated(incident);
+    const struct member_state *outdated = is_update ? NULL : find_outdated(incident);
     if (outdated) {
         incident->release =
-            str_equal(stretch_image(outdated), rollout->from_image) ? rollout->from_release : NULL;
+            str_equal(state_image(outdated), rollout->from_image) ? rollout->from_release : NULL;
         return;
     }
     bool has_reached = is_update || (first->outage && str_equal(rollout->outcome, "completed") &&
@@ -191,19 +191,19 @@ static int by_start(const void *a, const void *b)
 static void group(struct incidents *incidents, const struct audit_filter *filter)
 {
     struct incident *last = NULL;
-    for (size_t i = 0; i < incidents->symptom_count; i++) {
-        const struct symptom *symptom = &incidents->symptoms[i];
-        if (!symptom->is_bad)
+    for (size_t i = 0; i < incidents->sign_count; i++) {
+        const struct sign *sign = &incidents->signs[i];
+        if (!sign->is_bad)
             continue;
-        if (!last || !belongs(incidents, last, symptom))
+        if (!last || !belongs(incidents, last, sign))
             last = APPEND(incidents->items, incidents->count,
-                          (struct incident){.time = symptom->time,
+                          (struct incident){.time = sign->time,
                                             .bound = BOUND_AT_LEAST,
-                                            .symptoms = symptom,
+                                            .signs = sign,
                                             .workload = members_find_workload(&incidents->members,
-                                                                              symptom->time.namespace,
-                                                                              symptom->time.owner)});
-        extend(last, symptom);
+                                                                              sign->time.namespace,
+                                                                              sign->time.owner)});
+        extend(last, sign);
     }
     link_actions(incidents);
     size_t kept = 0;
@@ -213,8 +213,8 @@ static void group(struct incidents *incidents, const struct audit_filter *filter
         if (!record_overlaps(filter, incident.time.since_us, incident.time.until_us) ||
             !model_filter_covers(filter, incident.time.owner, NULL, NULL))
             continue;
-        if ((incident.symptoms->bound & BOUND_AT_LEAST) ||
-            str_equal(incident.symptoms->reason, HISTORY_REASON_NODE_LOST))
+        if ((incident.signs->bound & BOUND_AT_LEAST) ||
+            str_equal(incident.signs->reason, HISTORY_REASON_NODE_LOST))
             incident.bound |= BOUND_AT_LEAST;
         sum_impact(incidents, &incident);
         incidents->items[kept++] = incident;
@@ -272,10 +272,10 @@ int incidents_read(struct audit *audit, const struct audit_filter *filter, struc
 
 void incidents_done(struct incidents *incidents)
 {
-    for (size_t i = 0; i < incidents->symptom_count; i++)
-        free(incidents->symptoms[i].shortage);
+    for (size_t i = 0; i < incidents->sign_count; i++)
+        free(incidents->signs[i].shortage);
     free(incidents->items);
-    free(incidents->symptoms);
+    free(incidents->signs);
     free(incidents->actions);
     free(incidents->spans);
     free(incidents->edges);

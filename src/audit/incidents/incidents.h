@@ -15,7 +15,7 @@ struct workload_time {
 };
 
 /* An outage, a time with no primary or too many, a problem or an error. */
-struct symptom {
+struct sign {
     struct workload_time time;
     enum model_bound bound;
     bool is_bad;      /* else it counts only towards the impact, as a planned outage does */
@@ -38,7 +38,7 @@ struct action {
     struct workload_time time;
     const char *subject; /* "rollout of revision 2" */
     const char *changes, *cause, *actor, *user, *release;
-    const char *deed, *version; /* see phrase_deed() and phrase_version() */
+    const char *predicate, *version; /* see phrase_action() and phrase_version() */
     const char *from_release, *from_image;
     const char *outcome; /* NULL for a mere edit, and while it is open */
     bool is_repair, is_release, is_undo, is_creation;
@@ -53,10 +53,10 @@ struct incident {
     struct workload_time time;
     enum model_bound bound;
     bool has_end;                   /* else until_us is the last time at which it is known to have lasted */
-    const struct symptom *symptoms; /* oldest first; the first is its first sign */
+    const struct sign *signs; /* oldest first; the first is its first sign */
     const struct action *actions;   /* during it */
-    size_t symptom_count, action_count;
-    const struct symptom *last;      /* to end */
+    size_t sign_count, action_count;
+    const struct sign *last;      /* to end */
     const struct workload *workload; /* NULL if its members were not recorded */
     struct downtime impact;
     int64_t overlap_us;
@@ -74,12 +74,12 @@ struct incidents {
     const void *context;
 
     struct incident *items;   /* oldest first */
-    struct symptom *symptoms; /* these two by workload, then oldest first */
+    struct sign *signs; /* these two by workload, then oldest first */
     struct action *actions;
     struct workload_time
         *spans; /* in that order too: of all incidents that were read, also outside the filter */
-    struct workload_time *edges; /* since_us is the start or end of a bad symptom */
-    size_t count, symptom_count, action_count, span_count, edge_count;
+    struct workload_time *edges; /* since_us is the start or end of a bad sign */
+    size_t count, sign_count, action_count, span_count, edge_count;
     struct members members;
     struct model_notes notes;
     const struct audit *audit;
@@ -89,11 +89,11 @@ struct incidents {
 int incidents_read(struct audit *audit, const struct audit_filter *filter, struct incidents *incidents,
                    struct error **err);
 void incidents_done(struct incidents *incidents);
-/* The first step of incidents_read(): fills the notes, symptoms and actions. */
+/* The first step of incidents_read(): fills the notes, signs and actions. */
 int incidents_collect(struct audit *audit, const struct audit_filter *window, struct incidents *incidents,
                       struct error **err);
 
-/* A part of that: sets each symptom's is_bad. */
+/* A part of that: sets each sign's is_bad. */
 void incidents_judge(struct incidents *incidents);
 /* The index of the workload's first action after this time, or of where it would be. */
 size_t incidents_first_action_after(const struct incidents *incidents, struct workload_time time,

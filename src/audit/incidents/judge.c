@@ -6,24 +6,24 @@
 
 #include "audit/model/wording.h"
 
-static bool has_failure(const struct stretch *stretch)
+static bool has_failure(const struct member_state *state)
 {
-    for (size_t i = 0; i < stretch->container_count; i++)
-        if (stretch->containers[i].failures > 0)
+    for (size_t i = 0; i < state->container_count; i++)
+        if (state->containers[i].failures > 0)
             return true;
-    for (size_t i = 0; i < stretch->volume_count; i++)
-        if (stretch->volumes[i].is_lost)
+    for (size_t i = 0; i < state->volume_count; i++)
+        if (state->volumes[i].is_lost)
             return true;
-    return stretch->lacks_object;
+    return state->lacks_object;
 }
 
 /* A container exited by itself or was killed, or the pod lacked an object or got another volume. */
 static bool fails_meanwhile(const struct workload *workload, const struct model_outage *outage)
 {
-    for (const struct stretch *stretch =
-             stretches_at(workload_find_member(workload, outage->pod), outage->down_us);
-         stretch && stretch->since_us <= outage->up_us; stretch = stretch_next(stretch))
-        if (stretch->since_us >= outage->down_us && has_failure(stretch))
+    for (const struct member_state *state =
+             states_at(workload_find_member(workload, outage->pod), outage->down_us);
+         state && state->since_us <= outage->up_us; state = state_next(state))
+        if (state->since_us >= outage->down_us && has_failure(state))
             return true;
     return false;
 }
@@ -61,15 +61,15 @@ static bool has_undo(const struct incidents *incidents, struct workload_time tim
     return false;
 }
 
-static bool is_bad(const struct incidents *incidents, const struct symptom *symptom)
+static bool is_bad(const struct incidents *incidents, const struct sign *sign)
 {
-    const struct workload_time *time = &symptom->time;
+    const struct workload_time *time = &sign->time;
     const struct workload *workload =
         members_find_workload(&incidents->members, time->namespace, time->owner);
-    const struct model_outage *outage = symptom->outage;
-    if (symptom->needs_undo)
+    const struct model_outage *outage = sign->outage;
+    if (sign->needs_undo)
         return has_undo(incidents, *time) || is_in_full_outage(workload, time);
-    if (!outage || symptom->shortage)
+    if (!outage || sign->shortage)
         return true;
     enum verdict verdict = verdict_of(outage);
     if (verdict == VERDICT_BAD || outage->is_failover)
@@ -85,17 +85,17 @@ static int compare_edges(const void *a, const void *b)
 
 void incidents_judge(struct incidents *incidents)
 {
-    for (size_t i = 0; i < incidents->symptom_count; i++) {
-        struct symptom *symptom = &incidents->symptoms[i];
-        symptom->is_bad = is_bad(incidents, symptom);
-        if (!symptom->is_bad)
+    for (size_t i = 0; i < incidents->sign_count; i++) {
+        struct sign *sign = &incidents->signs[i];
+        sign->is_bad = is_bad(incidents, sign);
+        if (!sign->is_bad)
             continue;
-        if (!symptom->text) {
-            CLEANUP_FREE char *text = phrase_outage(symptom->outage, &incidents->members);
-            symptom->text = arena_copy_text(&incidents->notes.arena, text);
+        if (!sign->text) {
+            CLEANUP_FREE char *text = phrase_outage(sign->outage, &incidents->members);
+            sign->text = arena_copy_text(&incidents->notes.arena, text);
         }
-        APPEND(incidents->edges, incidents->edge_count, symptom->time);
-        APPEND(incidents->edges, incidents->edge_count, symptom->time)->since_us = symptom->time.until_us;
+        APPEND(incidents->edges, incidents->edge_count, sign->time);
+        APPEND(incidents->edges, incidents->edge_count, sign->time)->since_us = sign->time.until_us;
     }
     SORT(incidents->edges, incidents->edge_count, compare_edges);
 }

@@ -10,26 +10,26 @@
 
 enum { EXIT_SIGKILL = 137, EXIT_SIGTERM = 143 };
 
-static bool has_new_image(const struct stretch *stretch)
+static bool has_new_image(const struct member_state *state)
 {
-    for (size_t i = 0; i < stretch->container_count; i++) {
+    for (size_t i = 0; i < state->container_count; i++) {
         const struct member_container *old =
-            stretch_find_container(stretch->previous, stretch->containers[i].name);
-        if (old && !str_equal(old->image, stretch->containers[i].image))
+            state_find_container(state->previous, state->containers[i].name);
+        if (old && !str_equal(old->image, state->containers[i].image))
             return true;
     }
     return false;
 }
 
-static int64_t find_stop_by_us(const struct stretch *stretch, const struct member_container *old,
+static int64_t find_stop_by_us(const struct member_state *state, const struct member_container *old,
                                const struct member_container *container)
 {
     if (old->waiting || old->exits > old->restarts) /* it is not running */
         return 0;
     if (!str_equal(old->image, container->image))
         return INT64_MAX;
-    if (!str_equal(stretch->previous->revision, stretch->revision) && !has_new_image(stretch))
-        return MAX(old->stop_by_us, stretch->since_us + RESIZE_US);
+    if (!str_equal(state->previous->revision, state->revision) && !has_new_image(state))
+        return MAX(old->stop_by_us, state->since_us + RESIZE_US);
     return old->stop_by_us;
 }
 
@@ -42,15 +42,15 @@ static bool was_asked_to_stop(const struct member_container *container, int64_t 
 }
 
 /* An exit shows before its restart is counted, and a count can rise by several at once. */
-static void count_exits(const struct stretch *stretch, struct member_container *container)
+static void count_exits(const struct member_state *state, struct member_container *container)
 {
     static const struct member_container unstarted = {0};
-    const struct stretch *previous = stretch->previous;
-    const struct member_container *old = previous && str_equal(previous->uid, stretch->uid)
-                                             ? stretch_find_container(previous, container->name)
+    const struct member_state *previous = state->previous;
+    const struct member_container *old = previous && str_equal(previous->uid, state->uid)
+                                             ? state_find_container(previous, container->name)
                                              : NULL;
     if (old)
-        container->stop_by_us = find_stop_by_us(stretch, old, container);
+        container->stop_by_us = find_stop_by_us(state, old, container);
     else
         old = &unstarted;
     bool has_exited = container->finished_us > old->finished_us && old->exits <= container->restarts;
@@ -58,35 +58,35 @@ static void count_exits(const struct stretch *stretch, struct member_container *
     container->exits = MAX(old->exits + has_exited, container->restarts + awaits_restart);
     if (container->exits == old->exits)
         return;
-    bool precedes_deletion = container->restarts > old->restarts && has_exited && !stretch->is_found &&
-                             container->finished_us < stretch->deleted_us;
-    if (!stretch_has_older_pod(stretch) && (!stretch->is_terminating || precedes_deletion) &&
+    bool precedes_deletion = container->restarts > old->restarts && has_exited && !state->is_found &&
+                             container->finished_us < state->deleted_us;
+    if (!state_has_older_pod(state) && (!state->is_terminating || precedes_deletion) &&
         !(container->is_init && container->exit_code <= 0))
-        container->failures = container->exits - old->exits - was_asked_to_stop(container, stretch->since_us);
+        container->failures = container->exits - old->exits - was_asked_to_stop(container, state->since_us);
     container->stop_by_us = 0;
 }
 
 /* `neosetctl replace` can delete a pod that is down, instead of evicting it. */
-static bool was_replaced_while_down(const struct stretch *first, const char *claim)
+static bool was_replaced_while_down(const struct member_state *first, const char *claim)
 {
-    const struct member_volume *volume = stretch_find_volume(first, claim);
-    const struct stretch *before = first->previous;
-    if (!volume || !volume->is_terminating || !before || before->is_ready || stretch_is_deleted(before))
+    const struct member_volume *volume = state_find_volume(first, claim);
+    const struct member_state *before = first->previous;
+    if (!volume || !volume->is_terminating || !before || before->is_ready || state_is_deleted(before))
         return false;
-    for (const struct stretch *state = first; state && state->since_us - first->since_us <= REPLACE_US;
-         state = stretch_next(state))
+    for (const struct member_state *state = first; state && state->since_us - first->since_us <= REPLACE_US;
+         state = state_next(state))
         if (state->is_terminating || !str_equal(state->uid, before->uid))
             return !state->reason || !strstr(state->reason, "By");
     return false;
 }
 
 /* `last` is the last state with the old volume. */
-static bool was_given_up(const struct workload *workload, const struct stretch *last,
-                         const struct stretch *now, const char *claim)
+static bool was_given_up(const struct workload *workload, const struct member_state *last,
+                         const struct member_state *now, const char *claim)
 {
-    const struct stretch *first = last, *evicted = NULL;
-    for (const struct stretch *state = last; state; state = state->previous) {
-        const struct member_volume *volume = stretch_find_volume(state, claim);
+    const struct member_state *first = last, *evicted = NULL;
+    for (const struct member_state *state = last; state; state = state->previous) {
+        const struct member_volume *volume = state_find_volume(state, claim);
         if (!volume || !volume->is_terminating)
             break;
         if (str_equal(state->reason, MEMBERS_EVICTED))
@@ -95,40 +95,40 @@ static bool was_given_up(const struct workload *workload, const struct stretch *
     }
     if (evicted && evicted->since_us - first->since_us <= REPLACE_US)
         return true;
-    const struct stretch *own = workload_find_absence(workload, now->pod, first->since_us, now->since_us);
+    const struct member_state *own = workload_find_absence(workload, now->pod, first->since_us, now->since_us);
     if (!own)
         return was_replaced_while_down(first, claim);
-    if (stretch_is_deleted(own))
+    if (state_is_deleted(own))
         return now->since_us - own->since_us > MEMBERS_RETURN_US;
-    for (; own && own->since_us <= now->since_us; own = stretch_next(own))
+    for (; own && own->since_us <= now->since_us; own = state_next(own))
         if (own->scale_deletes)
             return true;
     return false;
 }
 
-static void compare_volume(const struct workload *workload, const struct stretch *stretch,
+static void compare_volume(const struct workload *workload, const struct member_state *state,
                            struct member_volume *volume)
 {
-    for (const struct stretch *last = stretch->previous; volume->volume && last && !last->is_released;
+    for (const struct member_state *last = state->previous; volume->volume && last && !last->is_released;
          last = last->previous) {
-        const struct member_volume *old = stretch_find_volume(last, volume->claim);
+        const struct member_volume *old = state_find_volume(last, volume->claim);
         if (!old || !old->volume)
             continue;
         bool is_other = !str_equal(old->volume, volume->volume);
         volume->replaces = is_other || !str_equal(old->uid, volume->uid) ? old : NULL;
         if (!volume->replaces && volume->capacity && !str_equal(old->capacity, volume->capacity))
             volume->grew_from = old->capacity;
-        volume->is_lost = is_other && !was_given_up(workload, last, stretch, volume->claim);
+        volume->is_lost = is_other && !was_given_up(workload, last, state, volume->claim);
         return;
     }
 }
 
-void members_find_changes(const struct workload *workload, struct stretches *member)
+void members_find_changes(const struct workload *workload, struct member_states *member)
 {
-    for (struct stretch *stretch = member->items; stretch < member->items + member->count; stretch++) {
-        for (size_t i = 0; i < stretch->container_count; i++)
-            count_exits(stretch, &stretch->containers[i]);
-        for (size_t i = 0; i < stretch->volume_count; i++)
-            compare_volume(workload, stretch, &stretch->volumes[i]);
+    for (struct member_state *state = member->items; state < member->items + member->count; state++) {
+        for (size_t i = 0; i < state->container_count; i++)
+            count_exits(state, &state->containers[i]);
+        for (size_t i = 0; i < state->volume_count; i++)
+            compare_volume(workload, state, &state->volumes[i]);
     }
 }

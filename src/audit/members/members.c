@@ -5,32 +5,32 @@
 
 #include "audit/query/records.h"
 
-static int compare_owners(const struct stretch *left, const struct stretch *right)
+static int compare_owners(const struct member_state *left, const struct member_state *right)
 {
     return strcmp(left->owner, right->owner) ?: strcmp(left->namespace, right->namespace);
 }
 
-static int compare_members(const struct stretch *left, const struct stretch *right)
+static int compare_members(const struct member_state *left, const struct member_state *right)
 {
     return compare_owners(left, right) ?: strverscmp(left->pod, right->pod);
 }
 
 static int by_member_then_journal(const void *a, const void *b)
 {
-    const struct stretch *left = a, *right = b;
+    const struct member_state *left = a, *right = b;
     int order = compare_members(left, right) ?: COMPARE(left->journal, right->journal);
     return order ?: COMPARE(left->seq, right->seq);
 }
 
 static int by_writing(const void *a, const void *b)
 {
-    const struct stretch *left = a, *right = b;
+    const struct member_state *left = a, *right = b;
     return COMPARE(left->noted_us, right->noted_us) ?: COMPARE(left->seq, right->seq);
 }
 
 static int by_start(const void *a, const void *b)
 {
-    const struct stretch *left = a, *right = b;
+    const struct member_state *left = a, *right = b;
     /* The clock can go back between two notes of one journal. */
     int order = left->journal == right->journal ? COMPARE(left->seq, right->seq) : by_writing(a, b);
     return COMPARE(left->since_us, right->since_us) ?: order;
@@ -49,9 +49,9 @@ static bool is_same_volume(const struct member_volume *a, const struct member_vo
            str_equal(a->capacity, b->capacity) && a->is_terminating == b->is_terminating;
 }
 
-static bool is_same_state(const struct stretch *a, const struct stretch *b)
+static bool is_same_state(const struct member_state *a, const struct member_state *b)
 {
-    bool is_same = stretch_runs_same(a, b) && a->is_terminating == b->is_terminating &&
+    bool is_same = state_runs_same(a, b) && a->is_terminating == b->is_terminating &&
                    str_equal(a->node, b->node) && str_equal(a->reason, b->reason) &&
                    a->is_ready == b->is_ready && a->is_released == b->is_released &&
                    a->replicas == b->replicas && a->start == b->start &&
@@ -65,14 +65,14 @@ static bool is_same_state(const struct stretch *a, const struct stretch *b)
 }
 
 /* The notes that are dropped move behind the member's count, where members_done() frees them. */
-static void keep_note(struct stretches *member, size_t index)
+static void keep_note(struct member_states *member, size_t index)
 {
-    struct stretch dropped = member->items[member->count];
+    struct member_state dropped = member->items[member->count];
     member->items[member->count++] = member->items[index];
     member->items[index] = dropped;
 }
 
-static void merge_journals(struct stretch *notes, size_t count)
+static void merge_journals(struct member_state *notes, size_t count)
 {
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && notes[end].journal == notes[first].journal)
@@ -83,10 +83,10 @@ static void merge_journals(struct stretch *notes, size_t count)
 }
 
 /* notes are one member's, by journal. */
-static struct stretches order_notes(const struct audit *audit, struct stretch *notes, size_t count)
+static struct member_states order_notes(const struct audit *audit, struct member_state *notes, size_t count)
 {
     merge_journals(notes, count);
-    struct stretches member = {.items = notes};
+    struct member_states member = {.items = notes};
     bool has_noted[AUDIT_JOURNALS_MAX] = {0};
     int64_t latest_us = 0;
     for (size_t i = 0; i < count; i++) {
@@ -107,18 +107,18 @@ static struct stretches order_notes(const struct audit *audit, struct stretch *n
     return member;
 }
 
-static struct stretches join_notes(struct stretches notes, int64_t known_us)
+static struct member_states join_notes(struct member_states notes, int64_t known_us)
 {
-    struct stretches member = {.items = notes.items};
+    struct member_states member = {.items = notes.items};
     for (size_t i = 0; i < notes.count; i++)
         if (i == 0 || notes.items[i].folded_us ||
             !is_same_state(&member.items[member.count - 1], &notes.items[i]))
             keep_note(&member, i);
     for (size_t i = 0; i < member.count; i++) {
-        struct stretch *stretch = &member.items[i];
-        stretch->previous = i > 0 ? stretch - 1 : NULL;
-        stretch->is_open = i + 1 == member.count;
-        stretch->until_us = stretch->is_open ? MAX(known_us, stretch->since_us) : stretch[1].since_us;
+        struct member_state *state = &member.items[i];
+        state->previous = i > 0 ? state - 1 : NULL;
+        state->is_open = i + 1 == member.count;
+        state->until_us = state->is_open ? MAX(known_us, state->since_us) : state[1].since_us;
     }
     return member;
 }
@@ -145,8 +145,8 @@ static void mark_missing_objects(struct members *members)
     for (size_t i = 0; i < members->warning_count; i++) {
         const struct member_warning *warning = &members->warnings[i];
         const struct workload *workload = members_find_workload(members, warning->namespace, warning->owner);
-        const struct stretch *state =
-            stretches_at(workload_find_member(workload, warning->pod), warning->last_us);
+        const struct member_state *state =
+            states_at(workload_find_member(workload, warning->pod), warning->last_us);
         if (warning->missing && state && !state->is_ready &&
             state->until_us - state->since_us >= 20 * US_PER_S)
             members->all.items[state - members->all.items].lacks_object = true;
@@ -160,7 +160,7 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
         if (!audit->journals[i].is_neosetctl)
             known_us = MAX(known_us, model_known_until_us(audit, &audit->journals[i]));
     known_us = MIN(known_us, until_us ?: INT64_MAX);
-    struct stretch *all = members->all.items;
+    struct member_state *all = members->all.items;
     struct workload *workload = NULL;
     SORT(all, members->all.count, by_member_then_journal);
     for (size_t first = 0, end = 0; first < members->all.count; first = end) {
@@ -170,7 +170,7 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
             workload =
                 APPEND(members->workloads, members->workload_count,
                        (struct workload){.namespace = all[first].namespace, .owner = all[first].owner});
-        struct stretches joined = join_notes(order_notes(audit, &all[first], end - first), known_us);
+        struct member_states joined = join_notes(order_notes(audit, &all[first], end - first), known_us);
         if (*all[first].pod)
             members_find_changes(workload, APPEND(workload->members, workload->member_count, joined));
         else
@@ -185,8 +185,8 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
 void members_mark_update(struct members *members, const struct model_outage *outage)
 {
     const struct workload *workload = members_find_workload(members, outage->namespace, outage->owner);
-    const struct stretch *state =
-        stretches_at(workload_find_member(workload, outage->pod), outage->down_us + 2 * US_PER_S);
+    const struct member_state *state =
+        states_at(workload_find_member(workload, outage->pod), outage->down_us + 2 * US_PER_S);
     while (state && state->previous && !state->previous->is_ready)
         state = state->previous;
     if (state)
@@ -228,10 +228,10 @@ const struct workload *members_find_workload(const struct members *members, cons
 
 static int compare_pod(const void *pod, const void *member)
 {
-    return strverscmp(pod, ((const struct stretches *)member)->items->pod);
+    return strverscmp(pod, ((const struct member_states *)member)->items->pod);
 }
 
-const struct stretches *workload_find_member(const struct workload *workload, const char *pod)
+const struct member_states *workload_find_member(const struct workload *workload, const char *pod)
 {
     if (!workload || !pod || workload->member_count == 0)
         return NULL;
@@ -240,42 +240,42 @@ const struct stretches *workload_find_member(const struct workload *workload, co
 
 static int compare_time(const void *time, const void *item)
 {
-    const struct stretch *stretch = item;
+    const struct member_state *state = item;
     int64_t at_us = *(const int64_t *)time;
-    return at_us < stretch->since_us ? -1 : !stretch->is_open && at_us >= stretch->until_us;
+    return at_us < state->since_us ? -1 : !state->is_open && at_us >= state->until_us;
 }
 
-const struct stretch *stretches_at(const struct stretches *stretches, int64_t at_us)
+const struct member_state *states_at(const struct member_states *states, int64_t at_us)
 {
-    if (!stretches || stretches->count == 0)
+    if (!states || states->count == 0)
         return NULL;
-    return bsearch(&at_us, stretches->items, stretches->count, sizeof *stretches->items, compare_time);
+    return bsearch(&at_us, states->items, states->count, sizeof *states->items, compare_time);
 }
 
-const struct member_container *stretch_find_container(const struct stretch *stretch, const char *name)
+const struct member_container *state_find_container(const struct member_state *state, const char *name)
 {
-    for (size_t i = 0; stretch && i < stretch->container_count; i++)
-        if (str_equal(stretch->containers[i].name, name))
-            return &stretch->containers[i];
+    for (size_t i = 0; state && i < state->container_count; i++)
+        if (str_equal(state->containers[i].name, name))
+            return &state->containers[i];
     return NULL;
 }
 
-const struct member_volume *stretch_find_volume(const struct stretch *stretch, const char *claim)
+const struct member_volume *state_find_volume(const struct member_state *state, const char *claim)
 {
-    for (size_t i = 0; stretch && i < stretch->volume_count; i++)
-        if (str_equal(stretch->volumes[i].claim, claim))
-            return &stretch->volumes[i];
+    for (size_t i = 0; state && i < state->volume_count; i++)
+        if (str_equal(state->volumes[i].claim, claim))
+            return &state->volumes[i];
     return NULL;
 }
 
-const struct stretch *workload_find_absence(const struct workload *workload, const char *pod,
+const struct member_state *workload_find_absence(const struct workload *workload, const char *pod,
                                             int64_t since_us, int64_t until_us)
 {
     const char *dash = strrchr(pod, '-');
     int64_t ordinal = dash ? strtoll(dash + 1, NULL, 10) : 0;
-    const struct stretch *first = stretches_at(&workload->own, since_us) ?: workload->own.items;
-    for (const struct stretch *own = first; own && own->since_us <= until_us; own = stretch_next(own))
-        if (stretch_is_deleted(own) || !str_equal(own->uid, first->uid) || ordinal < own->start ||
+    const struct member_state *first = states_at(&workload->own, since_us) ?: workload->own.items;
+    for (const struct member_state *own = first; own && own->since_us <= until_us; own = state_next(own))
+        if (state_is_deleted(own) || !str_equal(own->uid, first->uid) || ordinal < own->start ||
             ordinal - own->start >= own->replicas)
             return own;
     return NULL;

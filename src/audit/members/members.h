@@ -39,7 +39,7 @@ struct member_volume {
 };
 
 /* A stretch of time in which a member, or the workload itself, was in one state. */
-struct stretch {
+struct member_state {
     const char *namespace, *owner;
     const char *pod; /* "" for the workload */
     int64_t since_us, until_us;
@@ -48,7 +48,7 @@ struct stretch {
     bool is_repeated;
     const struct audit_journal *journal;
     int64_t seq, noted_us;
-    const struct stretch *previous;
+    const struct member_state *previous;
     const char *uid; /* NULL: the pod or workload does not exist */
     bool is_terminating;
 
@@ -71,8 +71,8 @@ struct stretch {
 };
 
 /* Oldest first. */
-struct stretches {
-    struct stretch *items;
+struct member_states {
+    struct member_state *items;
     size_t count;
 };
 
@@ -103,15 +103,15 @@ struct standstill {
 
 struct workload {
     const char *namespace, *owner;
-    struct stretches own;
-    struct stretches *members;
+    struct member_states own;
+    struct member_states *members;
     struct ready_level *levels; /* without gaps, from the time at which all members are known */
     struct standstill *standstills;
     size_t member_count, level_count, standstill_count;
 };
 
 struct members {
-    struct stretches all; /* by workload, then by member */
+    struct member_states all; /* by workload, then by member */
     struct workload *workloads;
     struct member_warning *warnings;
     size_t workload_count, warning_count;
@@ -128,28 +128,28 @@ void members_mark_update(struct members *members, const struct model_outage *out
 void members_done(struct members *members);
 /* The steps of members_finish() that have their own files. */
 /* notes are one member's in one journal, by sequence number. */
-void members_correct_times(struct stretch *notes, size_t count);
+void members_correct_times(struct member_state *notes, size_t count);
 /* When the first of these notes began, which a list found. If no timestamp tells it from the state before,
  * that one counts until the finding, as it does within a journal. */
-int64_t members_date_found(const struct stretch *before, const struct stretch *notes, size_t count);
-void members_find_changes(const struct workload *workload, struct stretches *member);
+int64_t members_date_found(const struct member_state *before, const struct member_state *notes, size_t count);
+void members_find_changes(const struct workload *workload, struct member_states *member);
 void members_count_ready(struct workload *workload);
 
 /* These return NULL if the journals do not say, and take NULL. */
 const struct workload *members_find_workload(const struct members *members, const char *namespace,
                                              const char *owner);
-const struct stretches *workload_find_member(const struct workload *workload, const char *pod);
-const struct stretch *stretches_at(const struct stretches *stretches, int64_t at_us);
-const struct member_container *stretch_find_container(const struct stretch *stretch, const char *name);
-const struct member_volume *stretch_find_volume(const struct stretch *stretch, const char *claim);
+const struct member_states *workload_find_member(const struct workload *workload, const char *pod);
+const struct member_state *states_at(const struct member_states *states, int64_t at_us);
+const struct member_container *state_find_container(const struct member_state *state, const char *name);
+const struct member_volume *state_find_volume(const struct member_state *state, const char *claim);
 /* The workload's first state in this time in which it did not want the pod, or was a new object. */
-const struct stretch *workload_find_absence(const struct workload *workload, const char *pod,
+const struct member_state *workload_find_absence(const struct workload *workload, const char *pod,
                                             int64_t since_us, int64_t until_us);
 /* How much of this time the workload had no Ready pod, or MODEL_UNKNOWN. */
 int64_t workload_none_ready_us(const struct workload *workload, int64_t since_us, int64_t until_us);
 
 /* Oldest first. */
-void stretches_sort(const struct stretch **list, size_t count);
+void states_sort(const struct member_state **list, size_t count);
 
 /* Replicas exist so that this does not happen. */
 static inline bool standstill_is_full_outage(const struct standstill *standstill)
@@ -157,41 +157,41 @@ static inline bool standstill_is_full_outage(const struct standstill *standstill
     return standstill->replicas >= 2 && standstill->until_us - standstill->since_us >= 30 * US_PER_S;
 }
 
-static inline const struct stretch *stretch_next(const struct stretch *stretch)
+static inline const struct member_state *state_next(const struct member_state *state)
 {
-    return stretch->is_open ? NULL : stretch + 1;
+    return state->is_open ? NULL : state + 1;
 }
 
 /* The pod was there before this state, unrecorded or with another controller. */
-static inline bool stretch_has_older_pod(const struct stretch *stretch)
+static inline bool state_has_older_pod(const struct member_state *state)
 {
-    return stretch->previous ? stretch->previous->is_released
-                             : stretch->is_found || stretch->is_repeated || stretch->is_ready;
+    return state->previous ? state->previous->is_released
+                             : state->is_found || state->is_repeated || state->is_ready;
 }
 
 /* Of the first container. */
-static inline const char *stretch_image(const struct stretch *stretch)
+static inline const char *state_image(const struct member_state *state)
 {
-    return stretch->container_count > 0 ? stretch->containers->image : "an unknown image";
+    return state->container_count > 0 ? state->containers->image : "an unknown image";
 }
 
-static inline bool stretch_is_deleted(const struct stretch *stretch)
+static inline bool state_is_deleted(const struct member_state *state)
 {
-    return !stretch->uid || stretch->is_terminating;
+    return !state->uid || state->is_terminating;
 }
 
 /* For a pod's first state on a node. Its brief states have no note, but the kubelet dates its readiness. */
-static inline int64_t stretch_placed_us(const struct stretch *stretch)
+static inline int64_t state_placed_us(const struct member_state *state)
 {
-    int64_t earliest_us = MAX(stretch->created_us, stretch->previous ? stretch->previous->since_us : 0);
-    int64_t reported_us = stretch->ready_us + US_PER_S - 1;
-    return stretch->ready_us && reported_us > earliest_us ? MIN(reported_us, stretch->since_us)
-                                                          : stretch->since_us;
+    int64_t earliest_us = MAX(state->created_us, state->previous ? state->previous->since_us : 0);
+    int64_t reported_us = state->ready_us + US_PER_S - 1;
+    return state->ready_us && reported_us > earliest_us ? MIN(reported_us, state->since_us)
+                                                          : state->since_us;
 }
 
 /* The same pod with the same template. */
-static inline bool stretch_runs_same(const struct stretch *a, const struct stretch *b)
+static inline bool state_runs_same(const struct member_state *a, const struct member_state *b)
 {
     return str_equal(a->uid, b->uid) && str_equal(a->revision, b->revision) &&
-           str_equal(stretch_image(a), stretch_image(b));
+           str_equal(state_image(a), state_image(b));
 }

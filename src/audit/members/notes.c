@@ -18,14 +18,14 @@ static int count_of(const cJSON *object, const char *key)
     return count < 0 ? 0 : (int)MIN(count, COUNT_MAX);
 }
 
-static void read_containers(struct members *members, const cJSON *list, struct stretch *stretch)
+static void read_containers(struct members *members, const cJSON *list, struct member_state *state)
 {
     if (!list || !list->child)
         return;
-    stretch->containers = xcalloc((size_t)cJSON_GetArraySize(list), sizeof *stretch->containers);
+    state->containers = xcalloc((size_t)cJSON_GetArraySize(list), sizeof *state->containers);
     for (const cJSON *item = list->child; item; item = item->next) {
         const cJSON *last = json_get(item, MEMBER_EXIT);
-        stretch->containers[stretch->container_count++] =
+        state->containers[state->container_count++] =
             (struct member_container){.name = keep(members, item, MEMBER_NAME) ?: "",
                                       .image = keep(members, item, MEMBER_IMAGE) ?: "",
                                       .waiting = keep(members, item, MEMBER_WAITING),
@@ -40,14 +40,14 @@ static void read_containers(struct members *members, const cJSON *list, struct s
     }
 }
 
-static void read_volumes(struct members *members, const cJSON *list, struct stretch *stretch)
+static void read_volumes(struct members *members, const cJSON *list, struct member_state *state)
 {
     if (!list || !list->child)
         return;
-    stretch->volumes = xcalloc((size_t)cJSON_GetArraySize(list), sizeof *stretch->volumes);
+    state->volumes = xcalloc((size_t)cJSON_GetArraySize(list), sizeof *state->volumes);
     for (const cJSON *item = list->child; item; item = item->next) {
-        CLEANUP_FREE char *claim = xasprintf("%s-%s", json_str(item, MEMBER_NAME) ?: "", stretch->pod);
-        stretch->volumes[stretch->volume_count++] =
+        CLEANUP_FREE char *claim = xasprintf("%s-%s", json_str(item, MEMBER_NAME) ?: "", state->pod);
+        state->volumes[state->volume_count++] =
             (struct member_volume){.claim = arena_copy_text(&members->arena, claim),
                                    .uid = keep(members, item, MEMBER_UID),
                                    .volume = keep(members, item, MEMBER_VOLUME),
@@ -56,33 +56,33 @@ static void read_volumes(struct members *members, const cJSON *list, struct stre
     }
 }
 
-static void read_state(struct members *members, const cJSON *detail, struct stretch *stretch)
+static void read_state(struct members *members, const cJSON *detail, struct member_state *state)
 {
     const cJSON *folded = json_get(detail, MEMBER_FOLDED);
-    stretch->since_us = json_int64_or(detail, MEMBER_SINCE_US, stretch->noted_us);
-    stretch->is_found = json_bool_or(detail, MEMBER_FOUND, false);
-    stretch->is_repeated = json_bool_or(detail, MEMBER_REPEATED, false);
-    stretch->uid = keep(members, detail, MEMBER_UID);
-    stretch->is_terminating = json_get(detail, MEMBER_DELETED_US) != NULL;
-    stretch->created_us = json_int64_or(detail, MEMBER_CREATED_US, 0);
-    stretch->deleted_us = json_int64_or(detail, MEMBER_DELETED_US, 0);
-    stretch->ready_us = json_int64_or(detail, MEMBER_READY_US, 0);
-    stretch->revision = keep(members, detail, HISTORY_REVISION);
-    stretch->node = keep(members, detail, HISTORY_NODE);
-    stretch->reason = keep(members, detail, HISTORY_REASON);
-    stretch->is_ready = json_bool_or(detail, MEMBER_READY, false) && !stretch->is_terminating;
-    stretch->is_released = json_bool_or(detail, MEMBER_RELEASED, false);
-    stretch->folded_us = json_int64_or(folded, MEMBER_SINCE_US, 0);
-    stretch->folded_states = count_of(folded, MEMBER_STATES);
-    stretch->replicas = count_of(detail, HISTORY_REPLICAS);
-    stretch->start = count_of(detail, MEMBER_START);
-    stretch->scale_deletes = json_bool_or(detail, MEMBER_SCALE_DELETES, false);
-    stretch->is_on_delete = json_bool_or(detail, MEMBER_ON_DELETE, false);
-    read_containers(members, json_get(detail, MEMBER_CONTAINERS), stretch);
-    read_volumes(members, json_get(detail, MEMBER_VOLUMES), stretch);
+    state->since_us = json_int64_or(detail, MEMBER_SINCE_US, state->noted_us);
+    state->is_found = json_bool_or(detail, MEMBER_FOUND, false);
+    state->is_repeated = json_bool_or(detail, MEMBER_REPEATED, false);
+    state->uid = keep(members, detail, MEMBER_UID);
+    state->is_terminating = json_get(detail, MEMBER_DELETED_US) != NULL;
+    state->created_us = json_int64_or(detail, MEMBER_CREATED_US, 0);
+    state->deleted_us = json_int64_or(detail, MEMBER_DELETED_US, 0);
+    state->ready_us = json_int64_or(detail, MEMBER_READY_US, 0);
+    state->revision = keep(members, detail, HISTORY_REVISION);
+    state->node = keep(members, detail, HISTORY_NODE);
+    state->reason = keep(members, detail, HISTORY_REASON);
+    state->is_ready = json_bool_or(detail, MEMBER_READY, false) && !state->is_terminating;
+    state->is_released = json_bool_or(detail, MEMBER_RELEASED, false);
+    state->folded_us = json_int64_or(folded, MEMBER_SINCE_US, 0);
+    state->folded_states = count_of(folded, MEMBER_STATES);
+    state->replicas = count_of(detail, HISTORY_REPLICAS);
+    state->start = count_of(detail, MEMBER_START);
+    state->scale_deletes = json_bool_or(detail, MEMBER_SCALE_DELETES, false);
+    state->is_on_delete = json_bool_or(detail, MEMBER_ON_DELETE, false);
+    read_containers(members, json_get(detail, MEMBER_CONTAINERS), state);
+    read_volumes(members, json_get(detail, MEMBER_VOLUMES), state);
 }
 
-static void add_warnings(struct members *members, const cJSON *detail, const struct stretch *note)
+static void add_warnings(struct members *members, const cJSON *detail, const struct member_state *note)
 {
     const cJSON *list = json_get(detail, MEMBER_WARNINGS);
     for (const cJSON *item = list ? list->child : NULL; item; item = item->next) {
@@ -115,14 +115,14 @@ void members_add(struct members *members, const struct audit_journal *journal,
     CLEANUP_JSON cJSON *detail = record_detail(entry);
     if (!entry->namespace || !entry->name || !strchr(json_str(detail, HISTORY_OWNER) ?: "", '/'))
         return;
-    struct stretch stretch = {.namespace = arena_copy_text(&members->arena, entry->namespace),
+    struct member_state state = {.namespace = arena_copy_text(&members->arena, entry->namespace),
                               .owner = keep(members, detail, HISTORY_OWNER),
                               .pod = is_workload ? "" : arena_copy_text(&members->arena, entry->name),
                               .journal = journal,
                               .seq = entry->seq,
                               .noted_us = entry->at_us};
     if (has_warnings)
-        add_warnings(members, detail, &stretch);
+        add_warnings(members, detail, &state);
     else
-        read_state(members, detail, APPEND(members->all.items, members->all.count, stretch));
+        read_state(members, detail, APPEND(members->all.items, members->all.count, state));
 }

@@ -7,17 +7,17 @@
 
 struct sweep {
     struct workload *workload;
-    const struct stretch **starts;
+    const struct member_state **starts;
     size_t count;
     int64_t known_us; /* before this, a member can be missing */
-    const struct stretch *own;
+    const struct member_state *own;
     int ready, released;
     bool has_served;
 };
 
-static void add_starts(struct sweep *sweep, const struct stretches *member)
+static void add_starts(struct sweep *sweep, const struct member_states *member)
 {
-    const struct stretch *first = member->items;
+    const struct member_state *first = member->items;
     if (first->is_repeated)
         sweep->known_us = MAX(sweep->known_us, first->since_us);
     for (size_t i = 0; i < member->count; i++)
@@ -26,15 +26,15 @@ static void add_starts(struct sweep *sweep, const struct stretches *member)
 
 static int by_start(const void *a, const void *b)
 {
-    const struct stretch *left = *(const struct stretch *const *)a,
-                         *right = *(const struct stretch *const *)b;
+    const struct member_state *left = *(const struct member_state *const *)a,
+                         *right = *(const struct member_state *const *)b;
     return COMPARE(left->since_us, right->since_us) ?: COMPARE(left, right);
 }
 
-void stretches_sort(const struct stretch **list, size_t count)
+void states_sort(const struct member_state **list, size_t count)
 {
     if (count > 1)
-        qsort(list, count, sizeof(const struct stretch *), by_start);
+        qsort(list, count, sizeof(const struct member_state *), by_start);
 }
 
 static void add_level(struct workload *workload, struct ready_level level)
@@ -70,7 +70,7 @@ static bool continue_standstill(struct standstill *last, const struct ready_leve
 static void take_level(struct sweep *sweep, int64_t since_us, int64_t until_us, bool is_found)
 {
     struct workload *workload = sweep->workload;
-    bool is_deleted = stretch_is_deleted(sweep->own);
+    bool is_deleted = state_is_deleted(sweep->own);
     /* Pods that another controller has taken are not down. */
     const struct ready_level level = {since_us, until_us,
                                       is_deleted && sweep->released ? MODEL_UNKNOWN : sweep->ready,
@@ -94,7 +94,7 @@ static void take_level(struct sweep *sweep, int64_t since_us, int64_t until_us, 
 
 void members_count_ready(struct workload *workload)
 {
-    const struct stretch *own = workload->own.items;
+    const struct member_state *own = workload->own.items;
     if (!own)
         return;
     struct sweep sweep = {.workload = workload,
@@ -103,17 +103,17 @@ void members_count_ready(struct workload *workload)
     add_starts(&sweep, &workload->own);
     for (size_t i = 0; i < workload->member_count; i++)
         add_starts(&sweep, &workload->members[i]);
-    stretches_sort(sweep.starts, sweep.count);
+    states_sort(sweep.starts, sweep.count);
     for (size_t i = 0; i < sweep.count; i++) {
-        const struct stretch *stretch = sweep.starts[i], *previous = stretch->previous;
-        sweep.own = *stretch->pod ? sweep.own : stretch;
-        sweep.ready += stretch->is_ready - (previous && previous->is_ready);
-        sweep.released += stretch->is_released - (previous && previous->is_released);
+        const struct member_state *state = sweep.starts[i], *previous = state->previous;
+        sweep.own = *state->pod ? sweep.own : state;
+        sweep.ready += state->is_ready - (previous && previous->is_ready);
+        sweep.released += state->is_released - (previous && previous->is_released);
         bool is_last = i + 1 == sweep.count;
-        int64_t since_us = MAX(stretch->since_us, sweep.known_us);
-        int64_t until_us = is_last ? MAX(stretch->until_us, since_us) : sweep.starts[i + 1]->since_us;
+        int64_t since_us = MAX(state->since_us, sweep.known_us);
+        int64_t until_us = is_last ? MAX(state->until_us, since_us) : sweep.starts[i + 1]->since_us;
         if (is_last || until_us > since_us)
-            take_level(&sweep, since_us, until_us, stretch->is_found);
+            take_level(&sweep, since_us, until_us, state->is_found);
     }
     free(sweep.starts);
 }

@@ -28,99 +28,99 @@ static const struct sheet_column columns[] = {
 };
 const struct audit_sheet audit_member_sheet = {columns, ARRAY_SIZE(columns)};
 
-char *stretch_images_text(const struct stretch *stretch)
+char *state_images_text(const struct member_state *state)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < stretch->container_count; i++)
-        buf_addf(&text, "%s%s", i > 0 ? ", " : "", stretch->containers[i].image);
+    for (size_t i = 0; i < state->container_count; i++)
+        buf_addf(&text, "%s%s", i > 0 ? ", " : "", state->containers[i].image);
     return buf_take(&text);
 }
 
-char *stretch_volumes_text(const struct stretch *stretch)
+char *state_volumes_text(const struct member_state *state)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < stretch->volume_count; i++) {
-        const struct member_volume *volume = &stretch->volumes[i];
+    for (size_t i = 0; i < state->volume_count; i++) {
+        const struct member_volume *volume = &state->volumes[i];
         buf_addf(&text, "%s%s%s%s (%s)", i > 0 ? ", " : "", volume->claim, volume->volume ? "=" : "",
                  volume->volume ?: "", volume->is_terminating ? "terminating" : volume->capacity ?: "pending");
     }
     return buf_take(&text);
 }
 
-int64_t stretch_restarts(const struct stretch *stretch)
+int64_t state_total_restarts(const struct member_state *state)
 {
     int64_t sum = 0;
-    for (size_t i = 0; i < stretch->container_count; i++)
-        sum += stretch->containers[i].restarts;
+    for (size_t i = 0; i < state->container_count; i++)
+        sum += state->containers[i].restarts;
     return sum;
 }
 
-static const char *state_of(const struct stretch *stretch)
+static const char *state_of(const struct member_state *state)
 {
-    if (!stretch->uid)
-        return stretch->is_released ? "released" : "absent";
-    if (stretch->is_terminating)
+    if (!state->uid)
+        return state->is_released ? "released" : "absent";
+    if (state->is_terminating)
         return "terminating";
-    return stretch->is_ready ? "ready" : "not-ready";
+    return state->is_ready ? "ready" : "not-ready";
 }
 
-static bool print_row(const struct stretch *stretch, struct sheet *sheet)
+static bool print_row(const struct member_state *state, struct sheet *sheet)
 {
     static const struct member_container none = {.exit_code = MODEL_UNKNOWN, .finished_us = -1};
     const struct member_container *last = &none;
-    const char *reason = stretch->reason;
-    for (size_t i = 0; i < stretch->container_count; i++) {
-        const struct member_container *container = &stretch->containers[i];
+    const char *reason = state->reason;
+    for (size_t i = 0; i < state->container_count; i++) {
+        const struct member_container *container = &state->containers[i];
         if (container->waiting && (!reason || str_equal(reason, "PodInitializing")))
             reason = container->waiting;
         if (container->exit_code != MODEL_UNKNOWN && container->finished_us > last->finished_us)
             last = container;
     }
-    CLEANUP_FREE char *images = stretch_images_text(stretch), *volumes = stretch_volumes_text(stretch);
+    CLEANUP_FREE char *images = state_images_text(state), *volumes = state_volumes_text(state);
     const struct sheet_cell cells[ARRAY_SIZE(columns)] = {
-        cell_number(stretch->since_us),
-        stretch->is_open ? cell_null() : cell_number(stretch->until_us),
-        cell_text(stretch->namespace),
-        cell_text(stretch->owner),
-        cell_text(stretch->pod),
-        cell_number(stretch->until_us - stretch->since_us),
-        cell_text(state_of(stretch)),
+        cell_number(state->since_us),
+        state->is_open ? cell_null() : cell_number(state->until_us),
+        cell_text(state->namespace),
+        cell_text(state->owner),
+        cell_text(state->pod),
+        cell_number(state->until_us - state->since_us),
+        cell_text(state_of(state)),
         cell_text(reason),
-        cell_text(stretch->node),
+        cell_text(state->node),
         cell_text(*images ? images : NULL),
-        cell_text(stretch->revision),
-        stretch->uid ? cell_number(stretch_restarts(stretch)) : cell_null(),
+        cell_text(state->revision),
+        state->uid ? cell_number(state_total_restarts(state)) : cell_null(),
         cell_number_or_null(MAX(last->finished_us, 0)),
         cell_text(last->name),
         cell_if_known(last->exit_code),
         cell_text(last->exit_reason),
         cell_text(*volumes ? volumes : NULL),
-        cell_text(stretch->uid),
-        cell_number(stretch->is_found),
-        cell_number(stretch->is_open ? 0 : stretch[1].folded_states),
-        journal_cell(stretch->journal)};
+        cell_text(state->uid),
+        cell_number(state->is_found),
+        cell_number(state->is_open ? 0 : state[1].folded_states),
+        journal_cell(state->journal)};
     return sheet_row(sheet, cells);
 }
 
-static bool is_selected(const struct stretch *stretch, const struct audit_filter *filter)
+static bool is_selected(const struct member_state *state, const struct audit_filter *filter)
 {
-    bool has_ended = stretch->is_open && !stretch->uid && stretch->volume_count == 0;
-    return model_filter_covers(filter, stretch->owner, "Pod", stretch->pod) &&
-           record_overlaps(filter, stretch->since_us, has_ended ? stretch->since_us : stretch->until_us);
+    bool has_ended = state->is_open && !state->uid && state->volume_count == 0;
+    return model_filter_covers(filter, state->owner, "Pod", state->pod) &&
+           record_overlaps(filter, state->since_us, has_ended ? state->since_us : state->until_us);
 }
 
 size_t members_print(const struct members *members, const struct audit_filter *filter, struct sheet *sheet)
 {
-    CLEANUP_FREE const struct stretch **rows =
-        xcalloc(members->all.count + 1, sizeof(const struct stretch *));
+    CLEANUP_FREE const struct member_state **rows =
+        xcalloc(members->all.count + 1, sizeof(const struct member_state *));
     size_t count = 0;
     for (size_t i = 0; i < members->workload_count; i++)
         for (size_t k = 0; k < members->workloads[i].member_count; k++)
-            for (const struct stretch *row = members->workloads[i].members[k].items; row;
-                 row = stretch_next(row))
+            for (const struct member_state *row = members->workloads[i].members[k].items; row;
+                 row = state_next(row))
                 if (is_selected(row, filter))
                     rows[count++] = row;
-    stretches_sort(rows, count);
+    states_sort(rows, count);
     for (size_t i = 0; i < count; i++)
         if (!print_row(rows[i], sheet) || (int64_t)i + 1 == filter->limit)
             break;

@@ -276,8 +276,8 @@ static bool has_successors_reason(const struct model_outage *outage, const struc
     if (!members || !model_outage_has_trouble(outage) || kubelet_reason_is_disruption(outage->reason))
         return false;
     const struct workload *workload = members_find_workload(members, outage->namespace, outage->owner);
-    const struct stretch *state =
-        stretches_at(workload_find_member(workload, outage->pod), outage->down_us - US_PER_S);
+    const struct member_state *state =
+        states_at(workload_find_member(workload, outage->pod), outage->down_us - US_PER_S);
     for (; state && state->is_ready && !state->is_open && state->until_us < outage->down_us + 2 * US_PER_S;
          state++)
         if (state[1].is_terminating || !str_equal(state->uid, state[1].uid))
@@ -353,7 +353,7 @@ char *phrase_reason(const struct journal_entry *intent)
     return continues ? xstrdup(rest) : xasprintf(": %s", reason);
 }
 
-static char *release_deed(const struct model_operation *operation, bool is_undo)
+static char *release_action(const struct model_operation *operation, bool is_undo)
 {
     const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES), *image = find_image_change(operation);
     bool is_only_image = image && cJSON_GetArraySize(fields) == 1;
@@ -374,7 +374,7 @@ static char *release_deed(const struct model_operation *operation, bool is_undo)
     return buf_take(&text);
 }
 
-char *phrase_deed(const struct model_operation *operation)
+char *phrase_action(const struct model_operation *operation)
 {
     static const char *const verbs[][2] = {{"create", "created"},
                                            {"adopt", "adopted"},
@@ -391,7 +391,7 @@ char *phrase_deed(const struct model_operation *operation)
                              operation->observed.lacks_start ? " (not observed, and possibly later)" : "");
     bool is_undo = operation->is_undo || str_equal(kind, HISTORY_KIND_UNDO);
     if (is_undo || str_equal(kind, "rollout") || (operation->is_edit && find_image_change(operation)))
-        return release_deed(operation, is_undo);
+        return release_action(operation, is_undo);
     if (str_equal(kind, "scale"))
         return xasprintf("scaled %s from %s to %s", record->name, record->come_from, record->go_to);
     CLEANUP_FREE char *changes = phrase_changes(operation);

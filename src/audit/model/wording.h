@@ -30,7 +30,7 @@ char *phrase_subject(const struct model_operation *operation);
 /* The same with any name for its release, or with none. */
 char *phrase_subject_of(const struct model_operation *operation, const char *release);
 /* What its user did: "deployed db:1 → db:2", "scaled db from 3 to 0". The caller frees it. */
-char *phrase_deed(const struct model_operation *operation);
+char *phrase_action(const struct model_operation *operation);
 /* Of a volume that replaces another. The caller frees it. */
 char *phrase_new_volume(const struct member_volume *volume);
 

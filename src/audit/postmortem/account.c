@@ -25,19 +25,19 @@ static int64_t before_response_us(const struct incident *incident)
 }
 
 /* Its first state as another pod or with another template, if that came before any response; or NULL. */
-static const struct stretch *find_successor(const struct incident *incident, const struct stretch *healthy)
+static const struct member_state *find_successor(const struct incident *incident, const struct member_state *healthy)
 {
     int64_t until_us = before_response_us(incident);
-    for (const struct stretch *later = healthy; later && later->since_us <= until_us;
-         later = stretch_next(later))
-        if (later->node && !stretch_runs_same(healthy, later))
+    for (const struct member_state *later = healthy; later && later->since_us <= until_us;
+         later = state_next(later))
+        if (later->node && !state_runs_same(healthy, later))
             return later;
     return NULL;
 }
 
 static bool is_updated(const struct incident *incident)
 {
-    const struct symptom *first = incident->symptoms;
+    const struct sign *first = incident->signs;
     struct model_part part = first->outage ? first->outage->operation : first->operation;
     return incident->rollout && part.id == incident->rollout->operation.id &&
            part.journal == incident->rollout->operation.journal;
@@ -45,7 +45,7 @@ static bool is_updated(const struct incident *incident)
 
 /* NULL if it was updated to its successor. */
 static const char *departure_text(const struct incident *incident, const struct moments *moments,
-                                  const struct stretch *down, const struct stretch *successor)
+                                  const struct member_state *down, const struct member_state *successor)
 {
     if (down->reason && str_starts_with(down->reason, "Evict"))
         return "it was evicted";
@@ -55,35 +55,35 @@ static const char *departure_text(const struct incident *incident, const struct 
         return "the scheduler preempted it";
     for (size_t i = 0; i < moments->count; i++)
         if (moments->items[i].event->type == EVENT_POD_TERMINATING &&
-            moments->items[i].event->stretch == down)
+            moments->items[i].event->state == down)
             return down->reason || down->is_found || model_is_statefulset(down->owner)
                        ? "it was deleted"
                        : "another client deleted it";
-    bool is_at_once = is_updated(incident) || stretch_is_deleted(down) ||
+    bool is_at_once = is_updated(incident) || state_is_deleted(down) ||
                       down->since_us < incident->time.since_us - SLACK_US ||
                       (successor && successor->since_us - down->since_us < SLACK_US);
     if (successor && is_at_once && !str_equal(successor->revision, down->previous->revision))
         return NULL;
-    return stretch_is_deleted(down) ? "it was deleted" : "it stopped being Ready";
+    return state_is_deleted(down) ? "it was deleted" : "it stopped being Ready";
 }
 
-static void say_successor(struct document *document, const char *subject, const struct stretch *healthy,
-                          const struct stretch *successor)
+static void say_successor(struct document *document, const char *subject, const struct member_state *healthy,
+                          const struct member_state *successor)
 {
     if (str_equal(healthy->uid, successor->uid))
         document_text(document, "%s was updated in place to ", subject);
     else
         document_text(document, "%s was recreated on %s with ", subject, successor->node);
-    bool has_new_image = !str_equal(stretch_image(healthy), stretch_image(successor));
+    bool has_new_image = !str_equal(state_image(healthy), state_image(successor));
     document_text(document, "%s. ",
-                  has_new_image                                       ? stretch_image(successor)
+                  has_new_image                                       ? state_image(successor)
                   : str_equal(healthy->revision, successor->revision) ? "the same template"
                                                                       : "a changed template");
 }
 
 static void say_failures(struct document *document, const struct incident *incident,
-                         const struct moments *moments, const struct stretch *successor,
-                         const struct stretch *healthy)
+                         const struct moments *moments, const struct member_state *successor,
+                         const struct member_state *healthy)
 {
     bool has_told_pull = false;
     for (size_t i = 0, shown = 0; i < moments->count && shown < FAILURES_SHOWN; i++) {
@@ -122,11 +122,11 @@ static void say_failures(struct document *document, const struct incident *incid
 
 /* A release that served for a while can be innocent. */
 static void say_time_served(struct document *document, const struct incident *incident,
-                            const struct stretch *healthy)
+                            const struct member_state *healthy)
 {
     int64_t since_us = incident->time.since_us;
-    for (const struct stretch *state =
-             stretches_at(workload_find_member(incident->workload, healthy->pod), since_us - SLACK_US);
+    for (const struct member_state *state =
+             states_at(workload_find_member(incident->workload, healthy->pod), since_us - SLACK_US);
          state && state > healthy && state->is_ready; state = state->previous)
         since_us = state->since_us;
     if (since_us < incident->time.since_us)
@@ -137,21 +137,21 @@ static void say_time_served(struct document *document, const struct incident *in
 static void say_first_sign(struct document *document, const struct review *review,
                            const struct incident *incident)
 {
-    const struct symptom *first = incident->symptoms;
-    const struct stretch *healthy = moments_last_healthy(incident);
+    const struct sign *first = incident->signs;
+    const struct member_state *healthy = moments_last_healthy(incident);
     if (!healthy) {
         document_text(document, "%.*s. ", fact_length(first->text), first->text);
-        const struct stretch *state =
-            stretches_at(workload_find_member(incident->workload, first->name), first->time.since_us);
+        const struct member_state *state =
+            states_at(workload_find_member(incident->workload, first->name), first->time.since_us);
         const char *version = incident->rollout && !incident->workload ? incident->rollout->version : NULL;
         if (version || (state && state->uid))
-            document_text(document, "The pod had %s. ", version ?: stretch_image(state));
+            document_text(document, "The pod had %s. ", version ?: state_image(state));
         return;
     }
     struct moments moments = moments_find(review, incident, healthy->pod);
-    const struct stretch *successor = find_successor(incident, healthy);
+    const struct member_state *successor = find_successor(incident, healthy);
     const char *departure = departure_text(incident, &moments, healthy + 1, successor);
-    document_text(document, "%s ran %s on %s until ", healthy->pod, stretch_image(healthy),
+    document_text(document, "%s ran %s on %s until ", healthy->pod, state_image(healthy),
                   text_or(healthy->node, "its node"));
     if (successor && !departure)
         say_successor(document, "it", healthy, STEAL(successor));
@@ -169,26 +169,26 @@ static int64_t length_us(const struct model_outage *outage)
 }
 
 static void say_other_pods(struct document *document, const struct incident *incident,
-                           const struct symptom *relapse)
+                           const struct sign *relapse)
 {
-    const struct model_outage *longest = incident->symptoms->outage;
+    const struct model_outage *longest = incident->signs->outage;
     CLEANUP_JSON cJSON *down = json_new_array(), *moved = json_new_array();
-    for (size_t i = 1; i < incident->symptom_count; i++) {
-        const struct symptom *symptom = &incident->symptoms[i];
-        bool is_down = symptom != relapse && symptom->is_bad && symptom->outage && !symptom->shortage &&
-                       !symptom->outage->is_failover && !str_equal(symptom->name, incident->symptoms->name);
-        if (longest && symptom->is_bad && symptom->outage && !symptom->shortage &&
-            !symptom->outage->is_failover && length_us(symptom->outage) > length_us(longest))
-            longest = symptom->outage;
-        cJSON *names = is_down ? down : str_equal(symptom->reason, MEMBERS_VOLUME_LOST) ? moved : NULL;
-        if (names && !json_has_str(names, symptom->name))
-            json_append_str(names, symptom->name);
+    for (size_t i = 1; i < incident->sign_count; i++) {
+        const struct sign *sign = &incident->signs[i];
+        bool is_down = sign != relapse && sign->is_bad && sign->outage && !sign->shortage &&
+                       !sign->outage->is_failover && !str_equal(sign->name, incident->signs->name);
+        if (longest && sign->is_bad && sign->outage && !sign->shortage &&
+            !sign->outage->is_failover && length_us(sign->outage) > length_us(longest))
+            longest = sign->outage;
+        cJSON *names = is_down ? down : str_equal(sign->reason, MEMBERS_VOLUME_LOST) ? moved : NULL;
+        if (names && !json_has_str(names, sign->name))
+            json_append_str(names, sign->name);
     }
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     add_names(&text, down);
     if (down->child)
-        buf_add_text(&text, incident->symptoms->outage ? " went down too. " : " went down. ");
-    if (down->child && longest && length_us(longest) > 2 * length_us(incident->symptoms->outage))
+        buf_add_text(&text, incident->signs->outage ? " went down too. " : " went down. ");
+    if (down->child && longest && length_us(longest) > 2 * length_us(incident->signs->outage))
         buf_addf(&text, "%s had the longest outage, of %s. ", longest->pod,
                  phrase_duration(length_us(longest), longest->bound).text);
     add_names(&text, moved);
@@ -202,7 +202,7 @@ static void say_change(struct document *document, const struct review *review,
 {
     const struct action *change = incident->change, *rollout = incident->rollout;
     int64_t since_us = incident->time.since_us;
-    if (str_equal(incident->symptoms->reason, MEMBERS_WORKLOAD_DELETED))
+    if (str_equal(incident->signs->reason, MEMBERS_WORKLOAD_DELETED))
         return;
     if (!change) {
         document_text(document, "No earlier change is recorded. ");
@@ -238,7 +238,7 @@ static const struct action *find_last_edit(const struct incident *incident)
 /* All was well, before another kind of failure prolonged the incident. */
 struct recovery {
     int64_t at_us;
-    const struct symptom *relapse; /* NULL without a recovery */
+    const struct sign *relapse; /* NULL without a recovery */
     const struct action *edit;     /* the incident's last edit, if it came before */
 };
 
@@ -246,19 +246,19 @@ struct recovery {
 static struct recovery find_recovery(const struct incident *incident)
 {
     const struct action *edit = find_last_edit(incident);
-    const struct symptom *first = incident->symptoms;
+    const struct sign *first = incident->signs;
     struct recovery found = {0};
     int64_t until_us = first->time.until_us;
-    for (const struct symptom *symptom = first + 1; symptom < first + incident->symptom_count; symptom++) {
-        if (!symptom->is_bad)
+    for (const struct sign *sign = first + 1; sign < first + incident->sign_count; sign++) {
+        if (!sign->is_bad)
             continue;
         bool is_relapse =
-            symptom->time.since_us > until_us + SLACK_US && !str_equal(symptom->reason, first->reason);
+            sign->time.since_us > until_us + SLACK_US && !str_equal(sign->reason, first->reason);
         if (is_relapse && edit && until_us > edit->time.since_us)
-            return (struct recovery){until_us, symptom, edit};
-        if (is_relapse && !found.relapse && first->outage && symptom->outage)
-            found = (struct recovery){until_us, symptom, NULL};
-        until_us = MAX(until_us, symptom->time.until_us);
+            return (struct recovery){until_us, sign, edit};
+        if (is_relapse && !found.relapse && first->outage && sign->outage)
+            found = (struct recovery){until_us, sign, NULL};
+        until_us = MAX(until_us, sign->time.until_us);
     }
     return found;
 }
@@ -273,7 +273,7 @@ static const struct event *find_last_help(const struct review *review, const str
         const struct event *event = &events->items[i];
         bool is_start = event->type == (incident->workload ? EVENT_POD_SCHEDULED : EVENT_POD_CREATED);
         bool is_deletion = event->type == EVENT_POD_TERMINATING;
-        bool follows_deletion = found && found->type == EVENT_POD_TERMINATING && !found->stretch->reason;
+        bool follows_deletion = found && found->type == EVENT_POD_TERMINATING && !found->state->reason;
         if (event->at_us > since_us && incident_has_event(incident, event) &&
             (event->type == EVENT_PVC_EXPANDED ||
              (str_equal(event->name, incident->last->name) &&
@@ -288,16 +288,16 @@ char *incident_ending_text(const struct review *review, const struct incident *i
     const struct workload_time *time = &incident->time;
     const struct recovery recovery = find_recovery(incident);
     const struct action *edit = recovery.edit ? NULL : find_last_edit(incident);
-    const struct symptom *start = recovery.relapse ?: incident->symptoms;
+    const struct sign *start = recovery.relapse ?: incident->signs;
     const struct event *help = find_last_help(
         review, incident, edit ? edit->time.since_us : start->time.since_us + SLACK_US, edit != NULL);
     struct buf text = BUF_INIT(SIZE_MAX);
-    CLEANUP_FREE char *deed = edit ? action_text(edit) : NULL;
+    CLEANUP_FREE char *predicate = edit ? action_text(edit) : NULL;
     if (edit && !help && llabs(time->until_us - edit->time.since_us) < US_PER_S / 10)
-        buf_addf(&text, "when %s", deed);
+        buf_addf(&text, "when %s", predicate);
     else if (edit)
         buf_addf(&text, "%s %s %s%s", between(edit->time.since_us, time->until_us).text,
-                 edit == incident->next ? "before" : "after", deed, help ? ", and " : "");
+                 edit == incident->next ? "before" : "after", predicate, help ? ", and " : "");
     if (help)
         buf_addf(&text, "%s after %s", between(help->at_us, time->until_us).text,
                  help->message + (str_equal(help->kind, "Pod") ? strlen("Pod ") : 0));
@@ -311,11 +311,11 @@ static void say_ending(struct document *document, const struct review *review,
                        const struct incident *incident)
 {
     const struct recovery recovery = find_recovery(incident);
-    const struct symptom *relapse = recovery.relapse;
-    CLEANUP_FREE char *deed = recovery.edit ? action_text(recovery.edit) : NULL;
+    const struct sign *relapse = recovery.relapse;
+    CLEANUP_FREE char *predicate = recovery.edit ? action_text(recovery.edit) : NULL;
     if (recovery.edit)
         document_text(document, "The workload recovered %s after %s",
-                      between(recovery.edit->time.since_us, recovery.at_us).text, deed);
+                      between(recovery.edit->time.since_us, recovery.at_us).text, predicate);
     else if (relapse)
         document_text(document, "The workload recovered at %s", phrase_time(review, recovery.at_us).text);
     if (relapse)

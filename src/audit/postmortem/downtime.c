@@ -52,8 +52,8 @@ static void add_shortages(struct review *review, struct model_outage **list, siz
         add_unstarted(review, scale, (int)strtol(scale->record.come_from, NULL, 10), &shortage);
         APPEND(*list, *count, shortage);
     }
-    for (size_t i = 0; i < review->incidents.symptom_count; i++) {
-        const struct model_outage *shortage = review->incidents.symptoms[i].shortage;
+    for (size_t i = 0; i < review->incidents.sign_count; i++) {
+        const struct model_outage *shortage = review->incidents.signs[i].shortage;
         if (shortage && str_equal(shortage->reason, MEMBERS_WORKLOAD_DELETED) &&
             review_overlaps(review, shortage->down_us, shortage->up_us) &&
             model_filter_covers(&review->scope, shortage->owner, NULL, NULL))

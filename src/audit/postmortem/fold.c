@@ -120,7 +120,7 @@ static bool repeats_preemption(const struct review *review, const struct event *
 {
     bool is_trouble = event->type == EVENT_TROUBLE && str_equal(event->label, MEMBERS_PREEMPTED);
     if (!is_trouble &&
-        !(event->type == EVENT_POD_TERMINATING && str_equal(event->stretch->reason, MEMBERS_PREEMPTED)))
+        !(event->type == EVENT_POD_TERMINATING && str_equal(event->state->reason, MEMBERS_PREEMPTED)))
         return false;
     for (size_t i = 0; i < review->notes.outage_count; i++) {
         const struct model_outage *outage = &review->notes.outages[i];

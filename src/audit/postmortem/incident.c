@@ -35,7 +35,7 @@ static size_t find_harms(const struct review *review, const struct incident *inc
     enum model_bound bound =
         impact->bound | (incident->bound & BOUND_AT_LEAST) | (lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
     bool is_stalled = false;
-    for (const struct symptom *each = incident->symptoms; each < incident->symptoms + incident->symptom_count;
+    for (const struct sign *each = incident->signs; each < incident->signs + incident->sign_count;
          each++)
         is_stalled |= each->is_stall && each->time.since_us - incident->time.since_us < US_PER_S &&
                       incident->time.until_us - each->time.until_us < US_PER_S;
@@ -113,11 +113,11 @@ static void add_kept_volumes(struct document *document, const struct incident *i
     size_t kept = 0, grown = 0;
     int64_t until_us = moments_end_us(incident);
     for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++) {
-        const struct stretches *member = &incident->workload->members[i];
-        const struct stretch *before = stretches_at(member, incident->time.since_us - 1);
+        const struct member_states *member = &incident->workload->members[i];
+        const struct member_state *before = states_at(member, incident->time.since_us - 1);
         for (size_t k = 0; before && k < before->volume_count; k++) {
             const struct member_volume *old = &before->volumes[k];
-            const struct member_volume *now = stretch_find_volume(stretches_at(member, until_us), old->claim);
+            const struct member_volume *now = state_find_volume(states_at(member, until_us), old->claim);
             if (old->volume && (!now || now->is_terminating || !str_equal(old->volume, now->volume)))
                 return;
             grown += old->capacity && now && !str_equal(old->capacity, now->capacity);
@@ -174,8 +174,8 @@ static void say_lost_nodes(struct answer *answer, const struct review *review,
                            const struct incident *incident)
 {
     CLEANUP_JSON cJSON *nodes = json_new_array();
-    for (size_t i = 0; i < incident->symptom_count && cJSON_GetArraySize(nodes) < INCIDENTS_SHOWN; i++) {
-        const struct model_outage *outage = incident->symptoms[i].outage;
+    for (size_t i = 0; i < incident->sign_count && cJSON_GetArraySize(nodes) < INCIDENTS_SHOWN; i++) {
+        const struct model_outage *outage = incident->signs[i].outage;
         if (!outage || !outage->node || !str_equal(outage->reason, HISTORY_REASON_NODE_LOST) ||
             json_has_str(nodes, outage->node))
             continue;
@@ -219,7 +219,7 @@ static void add_remarks(struct document *document, const struct review *review,
         answer_say(&answer, "Writes can have been lost while there were too many primaries");
     if (incident->impact.no_primary_us > 0 || incident->impact.failover_count > 0)
         answer_say(&answer, MODEL_FAILOVER_CAVEAT);
-    if (str_equal(incident->symptoms->reason, HISTORY_REASON_NO_LEADER))
+    if (str_equal(incident->signs->reason, HISTORY_REASON_NO_LEADER))
         answer_say(&answer, "The pod stayed out of service while the controller had no leader");
     say_lost_nodes(&answer, review, incident);
     answer_say_lost_pvcs(&answer, review);
@@ -239,7 +239,7 @@ void postmortem_worst_incident(struct document *document, const struct review *r
 
 void answer_say_incident(struct answer *answer, const struct review *review, const struct incident *incident)
 {
-    const char *text = incident->symptoms->text;
+    const char *text = incident->signs->text;
     int64_t after_us = incident->time.since_us - review->focus->record.ended_us;
     if (review->focus->record.ended_us && after_us > 0)
         answer_say(answer, "An incident began %s after it ended: %.*s", between(0, after_us).text,
@@ -269,7 +269,7 @@ void postmortem_incidents(struct document *document, const struct review *review
         struct phrase lasted = phrase_duration(time->until_us - time->since_us, incident->bound);
         document_cell(document, "%s",
                       incident->has_end || time->until_us > time->since_us ? lasted.text : "unknown");
-        document_cell(document, "%.*s", fact_length(incident->symptoms->text), incident->symptoms->text);
+        document_cell(document, "%.*s", fact_length(incident->signs->text), incident->signs->text);
         if (incident->change)
             document_cell(document, "%s earlier: %s",
                           between(incident->change->time.since_us, time->since_us).text, change);

@@ -99,44 +99,44 @@ static void place_outages(struct layout *layout, const struct review *review)
 }
 
 /* "16.4 on node-1". Each part stands only where it is news. */
-static const char *version_text(struct lanes *lanes, const struct stretch *stretch,
-                                const struct stretch *last)
+static const char *version_text(struct lanes *lanes, const struct member_state *state,
+                                const struct member_state *last)
 {
-    CLEANUP_FREE char *version = short_versions(stretch_image(stretch));
-    bool has_moved = !last || !str_equal(last->node, stretch->node);
-    CLEANUP_FREE char *old = last ? short_versions(stretch_image(last)) : NULL;
+    CLEANUP_FREE char *version = short_versions(state_image(state));
+    bool has_moved = !last || !str_equal(last->node, state->node);
+    CLEANUP_FREE char *old = last ? short_versions(state_image(last)) : NULL;
     const char *news = version;
     if (last && str_equal(old, version))
-        news = str_equal(last->revision, stretch->revision) ? "recreated" : "updated";
+        news = str_equal(last->revision, state->revision) ? "recreated" : "updated";
     CLEANUP_FREE char *text =
-        xasprintf("%s%s%s", news, has_moved ? " on " : "", has_moved ? stretch->node : "");
+        xasprintf("%s%s%s", news, has_moved ? " on " : "", has_moved ? state->node : "");
     return arena_copy_text(&lanes->arena, text);
 }
 
-static void place_member(struct layout *layout, const struct review *review, const struct stretch *first)
+static void place_member(struct layout *layout, const struct review *review, const struct member_state *first)
 {
     struct lanes *lanes = layout->lanes;
     const struct lane_key key = object_key(review, "Pod", first->namespace, first->pod);
-    const struct stretch *named = NULL;
-    for (const struct stretch *state = first; state && state->since_us <= lanes->until_us;
-         state = stretch_next(state)) {
+    const struct member_state *named = NULL;
+    for (const struct member_state *state = first; state && state->since_us <= lanes->until_us;
+         state = state_next(state)) {
         if (state->until_us <= lanes->since_us)
             continue;
         if (state->is_ready)
             place(layout, key, (struct mark){MARK_READY, state->since_us, state->until_us, "Ready", NULL},
                   BOUND_EXACT);
         int64_t at_us =
-            MAX(named && str_equal(named->uid, state->uid) ? state->since_us : stretch_placed_us(state),
+            MAX(named && str_equal(named->uid, state->uid) ? state->since_us : state_placed_us(state),
                 lanes->since_us);
-        if (state->node && !(named && stretch_runs_same(named, state))) {
+        if (state->node && !(named && state_runs_same(named, state))) {
             place(layout, key,
                   (struct mark){MARK_VERSION, at_us, at_us, version_text(lanes, state, named), NULL},
                   BOUND_EXACT);
             named = state;
         }
         /* A pod that starts, or whose workload is deleted, has no outage. */
-        for (size_t i = 0; !state->is_ready && i < lanes->incident->symptom_count; i++) {
-            const struct model_outage *shortage = lanes->incident->symptoms[i].shortage;
+        for (size_t i = 0; !state->is_ready && i < lanes->incident->sign_count; i++) {
+            const struct model_outage *shortage = lanes->incident->signs[i].shortage;
             if (shortage && state->since_us < shortage->up_us && state->until_us > shortage->down_us &&
                 (state->uid || state->since_us >= shortage->down_us))
                 place(layout, key,
@@ -173,13 +173,13 @@ static void place_incident(struct layout *layout, const struct review *review,
                   (struct mark){MARK_EXIT, event->at_us, event->at_us, event->message, NULL}, BOUND_EXACT);
     }
     /* Without an outage, the picture would lack the incident itself. */
-    for (size_t i = 0; !incident->impact.outage_count && i < incident->symptom_count; i++) {
-        const struct symptom *symptom = &incident->symptoms[i];
-        const struct lane_key key = {LANE_OPERATIONS, "", text_or(symptom->reason, "Problem"), ""};
-        if (symptom->is_bad && !(symptom->shortage && incident->workload))
+    for (size_t i = 0; !incident->impact.outage_count && i < incident->sign_count; i++) {
+        const struct sign *sign = &incident->signs[i];
+        const struct lane_key key = {LANE_OPERATIONS, "", text_or(sign->reason, "Problem"), ""};
+        if (sign->is_bad && !(sign->shortage && incident->workload))
             place(layout, key,
-                  (struct mark){symptom->time.since_us < symptom->time.until_us ? MARK_PROBLEM : MARK_WARNING,
-                                symptom->time.since_us, symptom->time.until_us, symptom->text, NULL},
+                  (struct mark){sign->time.since_us < sign->time.until_us ? MARK_PROBLEM : MARK_WARNING,
+                                sign->time.since_us, sign->time.until_us, sign->text, NULL},
                   BOUND_EXACT);
     }
 }

@@ -22,8 +22,8 @@ int fact_length(const char *text)
 char *action_text(const struct action *action)
 {
     if (action->user && action->actor && !str_equal(action->user, action->actor))
-        return xasprintf("%s (%s) %s", action->user, action->actor, action->deed);
-    return xasprintf("%s %s", action->user ?: action->actor ?: "an unknown client", action->deed);
+        return xasprintf("%s (%s) %s", action->user, action->actor, action->predicate);
+    return xasprintf("%s %s", action->user ?: action->actor ?: "an unknown client", action->predicate);
 }
 
 void add_names(struct buf *text, const cJSON *names)
@@ -36,20 +36,20 @@ void add_names(struct buf *text, const cJSON *names)
         buf_addf(text, " and %d more", count - shown);
 }
 
-const struct stretch *moments_last_healthy(const struct incident *incident)
+const struct member_state *moments_last_healthy(const struct incident *incident)
 {
     int64_t since_us = incident->time.since_us;
-    const struct stretch *state =
-        stretches_at(workload_find_member(incident->workload, incident->symptoms->name), since_us + SLACK_US);
-    const struct stretch *healthy = NULL;
+    const struct member_state *state =
+        states_at(workload_find_member(incident->workload, incident->signs->name), since_us + SLACK_US);
+    const struct member_state *healthy = NULL;
     for (; state && state->until_us >= since_us - SETTLED_US; state = state->previous) {
         if (!state->is_ready || state->is_open || state->until_us > since_us + SLACK_US ||
-            (state[1].is_ready && stretch_runs_same(state, state + 1)))
+            (state[1].is_ready && state_runs_same(state, state + 1)))
             continue;
         if (workload_find_absence(incident->workload, state->pod, state->until_us,
                                   MAX(since_us, state->until_us)))
             break;
-        bool has_failed = healthy && !healthy[1].reason && !stretch_is_deleted(healthy + 1);
+        bool has_failed = healthy && !healthy[1].reason && !state_is_deleted(healthy + 1);
         if (has_failed && !str_equal(state->revision, healthy->revision))
             return state;
         if (!healthy || state->until_us >= since_us - SLACK_US)
@@ -87,9 +87,9 @@ const struct action *moments_actions(const struct review *review, const struct i
     return first;
 }
 
-static bool has_exited(const struct stretches *member, const struct workload_time *time)
+static bool has_exited(const struct member_states *member, const struct workload_time *time)
 {
-    for (const struct stretch *state = stretches_at(member, time->until_us);
+    for (const struct member_state *state = states_at(member, time->until_us);
          state && state->until_us > time->since_us; state = state->previous)
         for (size_t i = 0; i < state->container_count; i++)
             if (state->containers[i].failures > 0)
@@ -112,14 +112,14 @@ static bool explains(const struct incident *incident, const struct member_warnin
 
 static enum rank rank_of(const struct incident *incident, const struct event *event)
 {
-    const struct stretch *state =
-        stretches_at(workload_find_member(incident->workload, event->name), event->at_us + US_PER_S);
+    const struct member_state *state =
+        states_at(workload_find_member(incident->workload, event->name), event->at_us + US_PER_S);
     switch (event->type) {
     case EVENT_POD_WARNING:
         return !event->warning || explains(incident, event->warning) ? RANK_FAILURE : RANK_NONE;
     case EVENT_POD_DOWN: /* a deletion has its own event */
-        return state && (stretch_is_deleted(state) || (state->previous && state->since_us >= event->at_us &&
-                                                       stretch_is_deleted(state->previous)))
+        return state && (state_is_deleted(state) || (state->previous && state->since_us >= event->at_us &&
+                                                       state_is_deleted(state->previous)))
                    ? RANK_NONE
                    : RANK_STATE;
     case EVENT_TROUBLE: /* and so have an exit, an eviction and a preemption */
@@ -188,7 +188,7 @@ static char *text_of(const struct incident *incident, const struct event *event)
     const char *text = predicate_of(event) ?: event->message;
     if (event->type == EVENT_POD_UP)
         return xstrdup(" became Ready");
-    if (event->type == EVENT_POD_TERMINATING && str_equal(event->stretch->reason, MEMBERS_PREEMPTED))
+    if (event->type == EVENT_POD_TERMINATING && str_equal(event->state->reason, MEMBERS_PREEMPTED))
         return xstrdup(" was preempted by the scheduler");
     /* The reason of an outage can be from much later than its start. */
     if (event->type == EVENT_POD_DOWN && incident->workload)
@@ -250,13 +250,13 @@ static bool is_still_deleted(const struct incident *incident, const struct event
 {
     if (event->type != EVENT_PVC_TERMINATING || event->at_us > incident->time.since_us)
         return false;
-    for (const struct stretch *state = event->stretch; state && state->since_us < incident->time.since_us;
-         state = stretch_next(state)) {
-        const struct member_volume *volume = stretch_find_volume(state, event->name);
+    for (const struct member_state *state = event->state; state && state->since_us < incident->time.since_us;
+         state = state_next(state)) {
+        const struct member_volume *volume = state_find_volume(state, event->name);
         if (volume && volume->replaces)
             return false;
     }
-    return incident->lost_volumes > 0 || str_equal(event->stretch->pod, incident->symptoms->name);
+    return incident->lost_volumes > 0 || str_equal(event->state->pod, incident->signs->name);
 }
 
 static void add_events(struct moments *moments, const struct review *review, const struct incident *incident,
@@ -265,7 +265,7 @@ static void add_events(struct moments *moments, const struct review *review, con
     const struct workload_time *time = &incident->time;
     const struct events *events = &review->chronology.events;
     int64_t until_us = moments_end_us(incident);
-    const struct stretch *healthy = moments_last_healthy(incident);
+    const struct member_state *healthy = moments_last_healthy(incident);
     for (size_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         bool is_own = !event->owner ||
@@ -290,8 +290,8 @@ static void add_action(struct moments *moments, const struct incident *incident,
         action == incident->change || action == incident->rollout || action == incident_last_action(incident);
     if (!is_essential && moments->count >= MOMENTS_SHOWN)
         return;
-    const struct stretch *own =
-        incident->workload ? stretches_at(&incident->workload->own, action->time.since_us + US_PER_S) : NULL;
+    const struct member_state *own =
+        incident->workload ? states_at(&incident->workload->own, action->time.since_us + US_PER_S) : NULL;
     const char *held = action->is_release && own && own->is_on_delete ? "; OnDelete held it back" : "";
     APPEND(moments->items, moments->count,
            (struct moment){action->time.since_us,

@@ -10,19 +10,19 @@ enum { RUNS_SHOWN = 60 };
 
 /* The states of one pod with one template. */
 struct run {
-    const struct stretch *first, *last;
-    const struct stretch *ready; /* the first in which the template was Ready, or NULL */
-    const struct stretch *bound; /* the last before a deletion */
-    const struct stretch *grown; /* the last with an expansion, or NULL */
+    const struct member_state *first, *last;
+    const struct member_state *ready; /* the first in which the template was Ready, or NULL */
+    const struct member_state *bound; /* the last before a deletion */
+    const struct member_state *grown; /* the last with an expansion, or NULL */
     int64_t failures;
     int distance; /* from the worst incident; the nearest are shown */
 };
 
-static struct run read_run(const struct review *review, const struct stretch *first)
+static struct run read_run(const struct review *review, const struct member_state *first)
 {
     struct run run = {.first = first, .last = first, .bound = first};
-    for (const struct stretch *state = first; state && stretch_runs_same(first, state);
-         state = stretch_next(state)) {
+    for (const struct member_state *state = first; state && state_runs_same(first, state);
+         state = state_next(state)) {
         bool runs_old_image = false;
         for (size_t i = 0; i < state->container_count; i++) {
             run.failures += state->containers[i].failures;
@@ -52,34 +52,34 @@ static int by_distance(const void *a, const void *b)
     return COMPARE(left->distance, right->distance) ?: COMPARE(right->failures, left->failures) ?: by_pod(b, a);
 }
 
-static void add_runs(const struct review *review, const struct stretch *state, struct run **runs,
+static void add_runs(const struct review *review, const struct member_state *state, struct run **runs,
                      size_t *count)
 {
     while (state && model_filter_covers(&review->scope, state->owner, "Pod", state->pod)) {
         struct run run = read_run(review, state);
         if (state->uid && review_overlaps(review, state->since_us, run.last->until_us))
             APPEND(*runs, *count, run);
-        state = stretch_next(run.last);
+        state = state_next(run.last);
     }
 }
 
-static bool is_just_created(const struct stretch *state)
+static bool is_just_created(const struct member_state *state)
 {
     return llabs(state->since_us - state->created_us) < BRIEF_START_US &&
            !(state->previous && str_equal(state->previous->uid, state->uid));
 }
 
-static int64_t start_us(const struct stretch *state)
+static int64_t start_us(const struct member_state *state)
 {
     return is_just_created(state) ? state->created_us : state->since_us;
 }
 
 static void add_row(struct document *document, const struct review *review, const struct run *run)
 {
-    const struct stretch *first = run->first, *last = run->last;
+    const struct member_state *first = run->first, *last = run->last;
     CLEANUP_FREE char *pod = phrase_object(review, NULL, first->namespace, first->pod);
-    CLEANUP_FREE char *images = stretch_images_text(last), *volumes = stretch_volumes_text(run->bound);
-    bool is_older = stretch_has_older_pod(first);
+    CLEANUP_FREE char *images = state_images_text(last), *volumes = state_volumes_text(run->bound);
+    bool is_older = state_has_older_pod(first);
     bool is_update = first->previous && str_equal(first->previous->uid, first->uid);
     document_cell(document, "%s", pod);
     document_cell(document, "%s %s", phrase_time(review, start_us(first)).text,
@@ -90,7 +90,7 @@ static void add_row(struct document *document, const struct review *review, cons
     document_cell(document, "%s", last->is_open ? "" : phrase_time(review, start_us(last + 1)).text);
     document_cell(document, "%s", text_or(last->node, "none"));
     document_cell(document, "%s (%s)", images, text_or(last->revision, "no revision"));
-    document_cell(document, "%lld / %lld", (long long)run->failures, (long long)stretch_restarts(last));
+    document_cell(document, "%lld / %lld", (long long)run->failures, (long long)state_total_restarts(last));
     document_cell(document, "%s%s%s", volumes, run->grown ? ", after an expansion at " : "",
                   run->grown ? phrase_time(review, run->grown->since_us).text : "");
 }
