@@ -7,7 +7,9 @@
  * is written (the reader sees to that). */
 #pragma once
 
+#include "base/json.h"
 #include "cli/sheet.h"
+#include "journal/arena.h"
 #include "journal/reader.h"
 #include "journal/verify.h"
 
@@ -20,6 +22,9 @@ struct audit_journal {
     bool is_neosetctl; /* a user wrote it, and not a controller */
     bool records_statefulsets; /* in any term */
     bool is_implicit;          /* see audit_add_own_journal() */
+    int64_t watched_us;        /* of its newest run */
+    cJSON *coverage;           /* see journal/coverage.h; NULL up to 0.9 */
+    int cluster; /* from 1. Journals have the same number unless they are known to be of different clusters */
 };
 
 /* A remark for people (a plain copy, nothing found): a sentence. */
@@ -35,6 +40,9 @@ struct audit {
     void *context;
     struct note_cache *notes; /* NULL until needed */
     struct joins *joins;
+    struct finding *findings;
+    struct arena arena; /* their strings */
+    int cluster;        /* the only one that reports read, or 0 for all */
     bool found_nothing; /* neosetctl's journal may have what was asked for */
 };
 
@@ -56,6 +64,14 @@ static inline bool audit_is_recorder(const struct audit_journal *journal, int64_
 {
     return audit_election_of_term(journal, seq) != 0;
 }
+/* Selects each cluster in turn. False after the last one or an error, which selects all again. */
+bool audit_next_cluster(struct audit *audit, int result);
+static inline bool audit_reads(const struct audit *audit, const struct audit_journal *journal)
+{
+    return audit->cluster == 0 || journal->cluster == audit->cluster;
+}
+/* The UID that stands for the cluster with this number, or NULL. */
+const char *audit_cluster_name(const struct audit *audit, int cluster);
 void audit_close(struct audit *audit);
 void audit_say(const struct audit *audit, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -89,6 +105,7 @@ struct audit_filter {
     /* For operations only. */
     bool overlaps;      /* match those under way in the time range, not only those begun in it */
     bool ids_only;      /* the caller reads only ids, so a summary may be left out */
+    bool joins_halves;  /* leave out operations with is_first_half */
     bool is_troubled;   /* see model_is_troubled() */
     const char *reason; /* these two match any part of the text, ignoring case */
     const char *actor;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Several files as one history: opening, the same journal twice, forks, ids that tell the journals apart. */
+#include "audit/model/findings.h"
 #include "audit/model/joins.h"
 #include "audit/model/note_cache.h"
 #include "audit/query/records.h"
 #include "audit/report/rows.h"
+#include "journal/coverage.h"
 #include "journal/history.h"
 
 #include <errno.h>
@@ -169,6 +171,7 @@ static void set_prefixes(struct audit *audit)
 static bool take_writer(void *context, const struct journal_run_record *run)
 {
     ((struct audit_journal *)context)->is_neosetctl = run->identity && strchr(run->identity, '@');
+    ((struct audit_journal *)context)->watched_us = run->watched_us;
     return false;
 }
 
@@ -249,6 +252,41 @@ static int open_journal(const char *path, struct audit_journal *ret, struct erro
     return 0;
 }
 
+static const cJSON *cluster_of(const struct audit_journal *journal)
+{
+    return json_get(journal->coverage, COVERAGE_CLUSTER);
+}
+
+static void number_cluster(const struct audit *audit, struct audit_journal *journal)
+{
+    bool is_other[AUDIT_JOURNALS_MAX + 1] = {false};
+    (void)journal_read_coverage(journal->reader, &journal->coverage, NULL);
+    for (const struct audit_journal *earlier = audit->journals; earlier < journal; earlier++)
+        is_other[earlier->cluster] |=
+            journal_compare_clusters(cluster_of(earlier), cluster_of(journal)) == CLUSTER_OTHER;
+    journal->cluster = 1;
+    while (is_other[journal->cluster])
+        journal->cluster++;
+}
+
+bool audit_next_cluster(struct audit *audit, int result)
+{
+    audit->cluster++;
+    for (size_t i = 0; result == 0 && i < audit->count; i++)
+        if (audit_reads(audit, &audit->journals[i]))
+            return true;
+    audit->cluster = 0;
+    return false;
+}
+
+const char *audit_cluster_name(const struct audit *audit, int cluster)
+{
+    for (size_t i = 0; i < audit->count; i++)
+        if (audit->journals[i].cluster == MAX(cluster, 1) && cluster_of(&audit->journals[i]))
+            return cJSON_GetStringValue(cluster_of(&audit->journals[i])->child);
+    return NULL;
+}
+
 int audit_open(struct audit *audit, const char *const *paths, size_t count, struct error **err)
 {
     PRE(audit->count == 0);
@@ -268,6 +306,8 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
         if (r < 0)
             return r;
     }
+    for (size_t i = 0; i < audit->count; i++)
+        number_cluster(audit, &audit->journals[i]);
     set_prefixes(audit);
     audit->joins = xcalloc(1, sizeof *audit->joins);
     audit->joins->audit = audit;
@@ -289,6 +329,7 @@ int audit_add_own_journal(struct audit *audit, const char *path, struct error **
         }
     }
     journal.is_implicit = true;
+    journal.cluster = 1;
     audit->journals[audit->count++] = journal;
     set_prefixes(audit);
     joins_done(audit->joins);
@@ -307,8 +348,13 @@ void audit_assume_live(struct audit *audit, const char *path)
 
 void audit_close(struct audit *audit)
 {
-    for (size_t i = 0; i < audit->count; i++)
+    audit->cluster = 0;
+    findings_forget(audit);
+    arena_done(&audit->arena);
+    for (size_t i = 0; i < audit->count; i++) {
         journal_reader_close(audit->journals[i].reader);
+        json_delete(STEAL(audit->journals[i].coverage));
+    }
     audit->count = 0;
     note_cache_free(STEAL(audit->notes));
     if (audit->joins)

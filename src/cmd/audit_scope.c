@@ -141,8 +141,9 @@ char *audit_next_scope(struct audit *audit, const struct options *options, const
     bool takes_id = is_postmortem || str_equal(command, "show") || str_equal(command, "timeline");
     /* incidents_read() widens the range, and the usual margin lies around that. */
     const char *table = option_argument(options, 0);
-    bool has_incidents = is_postmortem || str_equal(command, "sql") || str_equal(table, "incidents") ||
-                         str_equal(table, "events") || str_equal(table, "outages");
+    bool has_incidents = !str_equal(command, "export") || str_equal(table, "incidents") ||
+                         str_equal(table, "events") || str_equal(table, "outages") ||
+                         str_equal(table, "operations");
     int64_t extra_us = has_incidents ? MODEL_SEARCH_US : 0;
     int r = 0;
     if (takes_id && option_argument(options, 0))

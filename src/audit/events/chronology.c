@@ -38,6 +38,8 @@ int chronology_begin(struct audit *audit, const struct audit_filter *scope, cons
 void chronology_add_gap(void *context, const struct model_gap *gap)
 {
     struct chronology *chronology = context;
+    if (gap->is_stop) /* a change of leader has its own row */
+        return;
     int64_t at_us = MAX(gap->since_us, chronology->scope->since_us);
     if (at_us == 0) /* it has no start, so it stands at its end */
         at_us = gap->until_us ? gap->until_us : chronology->audit->now_us;

@@ -67,6 +67,7 @@ static const struct sheet_column incident_columns[] = {
     DATA("last_response_at", SHEET_TIME),
     DATA("last_response_operation", SHEET_ID),
     DATA("incident", SHEET_TEXT),
+    DATA("cluster", SHEET_TEXT),
 };
 const struct audit_sheet audit_incident_sheet = {incident_columns, ARRAY_SIZE(incident_columns)};
 
@@ -103,7 +104,8 @@ void audit_row_of_incident(const struct audit *audit, const struct incident *inc
         cell_text(last->subject),
         cell_number_or_null(last->time.since_us),
         audit_id_cell(audit, last->operation.journal, last->operation.id, &row->ids[1]),
-        cell_text(row->incident)};
+        cell_text(row->incident),
+        cell_text(audit_cluster_name(audit, audit->cluster))};
     memcpy(row->cells, cells, sizeof cells);
 }
 
@@ -184,11 +186,11 @@ static int print_events(struct audit *audit, const struct audit_filter *filter, 
 {
     struct stream stream = {.sheet = sheet, .err = err};
     struct activities waits = {0};
-    struct model_notes notes;
-    int r = model_read_notes(audit, filter, &notes, err);
+    struct model_notes notes = {0};
     struct incidents incidents = {0};
+    int r = incidents_read(audit, filter, &incidents, err);
     if (r == 0)
-        r = incidents_read(audit, filter, &incidents, err);
+        r = model_read_notes(audit, filter, &notes, err);
     if (r == 0)
         r = chronology_begin(audit, filter, &notes, &incidents, &stream.chronology, err);
     if (r == 0)
@@ -277,7 +279,7 @@ static int print_incidents(struct audit *audit, const struct audit_filter *filte
 {
     struct incidents incidents = {0};
     int r = incidents_read(audit, filter, &incidents, err);
-    audit->found_nothing = incidents.count == 0;
+    audit->found_nothing &= incidents.count == 0;
     struct audit_row row = {0};
     for (size_t i = 0; i < incidents.count; i++) {
         audit_row_of_incident(audit, &incidents.items[i], &row);
@@ -298,10 +300,8 @@ static int print_members(struct audit *audit, const struct audit_filter *filter,
     struct model_notes notes;
     struct members members = {0};
     int r = model_read_members(audit, &always, &notes, &members, err);
-    if (r == 0) {
-        audit->found_nothing = members_print(&members, filter, sheet) == 0;
-        r = model_each_gap(audit, filter->since_us, filter->until_us, model_say_gap, audit, err);
-    }
+    if (r == 0)
+        audit->found_nothing &= members_print(&members, filter, sheet) == 0;
     members_done(&members);
     model_notes_done(&notes);
     return r;
@@ -320,8 +320,12 @@ static int print_sheet(struct audit *audit, const struct audit_filter *filter, c
             what);
     struct sheet *sheet = sheet_begin(audit->out, &audit->look, columns->columns, columns->count);
     audit->found_nothing = true;
-    int r = print(audit, filter, sheet, err);
+    int r = 0;
+    while (audit_next_cluster(audit, r))
+        r = print(audit, filter, sheet, err);
     sheet_end(sheet);
+    if (r == 0)
+        r = model_say_gaps(audit, filter, err);
     if (r == 0 && audit->found_nothing)
         audit_say(audit, "no %s were recorded for these objects%s", what,
                   filter->since_us && print != print_incidents && print != print_members

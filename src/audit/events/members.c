@@ -9,7 +9,7 @@
 #define SLACK_US (2 * US_PER_S)
 #define LONG_TERMINATION_US (20 * US_PER_S)
 
-static struct event event_of(const struct member_state *state, enum event_type type,
+static struct event event_of(const struct noted_state *state, enum event_type type,
                              enum event_severity severity)
 {
     return (struct event){.type = type,
@@ -24,13 +24,13 @@ static struct event event_of(const struct member_state *state, enum event_type t
 
 /* The StatefulSet controller and a user delete a pod in the same way. Only its successor can rule out the
  * first. */
-static const char *deleter_text(const struct workload *workload, const struct member_state *state)
+static const char *deleter_text(const struct workload *workload, const struct noted_state *state)
 {
     if (state->is_found)
         return " at about this time, unobserved";
     if (!model_is_statefulset(state->owner))
         return " by another client";
-    const struct member_state *own = states_at(&workload->own, state->since_us), *next = state;
+    const struct noted_state *own = states_at(&workload->own, state->since_us), *next = state;
     while (next && (!next->uid || str_equal(next->uid, state->previous->uid)))
         next = state_next(next);
     if ((own && own->is_on_delete) || (next && str_equal(next->revision, state->previous->revision)))
@@ -39,9 +39,9 @@ static const char *deleter_text(const struct workload *workload, const struct me
 }
 
 static void add_deletion(struct events *events, const struct workload *workload,
-                         const struct member_state *state)
+                         const struct noted_state *state)
 {
-    const struct member_state *old = state->previous;
+    const struct noted_state *old = state->previous;
     bool is_same = str_equal(old->uid, state->uid);
     if (state_is_deleted(old) || (is_same && !state->is_terminating) ||
         workload_find_absence(workload, state->pod, state->since_us, state->since_us + SLACK_US))
@@ -63,9 +63,9 @@ static void add_deletion(struct events *events, const struct workload *workload,
     }
 }
 
-static void add_removal(struct events *events, const struct member_state *state)
+static void add_removal(struct events *events, const struct noted_state *state)
 {
-    const struct member_state *first = state->previous;
+    const struct noted_state *first = state->previous;
     if (!first->is_terminating || str_equal(first->uid, state->uid) || state->is_found)
         return;
     while (first->previous && first->previous->is_terminating && str_equal(first->previous->uid, first->uid))
@@ -77,7 +77,7 @@ static void add_removal(struct events *events, const struct member_state *state)
                    phrase_duration(event.duration_us, event.bound).text);
 }
 
-static void add_container(struct events *events, const struct member_state *state,
+static void add_container(struct events *events, const struct noted_state *state,
                           const struct member_container *container)
 {
     const struct member_container *old = state_find_container(state->previous, container->name);
@@ -117,9 +117,9 @@ static bool cannot_start(const struct member_container *container)
 }
 
 /* A pod's trouble names only one container. */
-static void add_waiting_containers(struct events *events, const struct member_state *state)
+static void add_waiting_containers(struct events *events, const struct noted_state *state)
 {
-    const struct member_state *old =
+    const struct noted_state *old =
         state->previous && str_equal(state->previous->uid, state->uid) ? state->previous : NULL;
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
     const char *started = NULL;
@@ -142,7 +142,7 @@ static void add_waiting_containers(struct events *events, const struct member_st
         events_add(events, event, "Pod %s could not start container %s", state->pod, buf_text(&names));
 }
 
-static void add_volumes(struct events *events, const struct member_state *state)
+static void add_volumes(struct events *events, const struct noted_state *state)
 {
     struct event event = event_of(state, EVENT_PVC_TERMINATING, EVENT_WARNING);
     event.kind = "PersistentVolumeClaim";
@@ -172,12 +172,13 @@ static void add_volumes(struct events *events, const struct member_state *state)
     }
 }
 
-static void add_member(struct events *events, const struct workload *workload, const struct member_state *first)
+static void add_member(struct events *events, const struct workload *workload,
+                       const struct noted_state *first)
 {
-    const struct member_state *served = NULL;
+    const struct noted_state *served = NULL;
     bool is_older = first->is_found || first->is_repeated;
-    for (const struct member_state *state = first; state; state = state_next(state)) {
-        const struct member_state *old = state->previous;
+    for (const struct noted_state *state = first; state; state = state_next(state)) {
+        const struct noted_state *old = state->previous;
         if (old && !state->is_released) {
             add_deletion(events, workload, state);
             add_removal(events, state);
@@ -194,39 +195,38 @@ static void add_member(struct events *events, const struct workload *workload, c
         add_waiting_containers(events, state);
         /* Any other start ends an outage. */
         if (is_new && state->is_ready && served != old &&
-            (served
-                 ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL
-                 : !is_older))
+            (served ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL
+                    : !is_older))
             events_add(events, event_of(state, EVENT_POD_READY, EVENT_INFO), "Pod %s became Ready",
                        state->pod);
         served = state->is_ready ? state : served;
     }
 }
 
-static void add_standstill(struct events *events, const struct workload *workload,
-                           const struct standstill *standstill)
+static void add_workload_down(struct events *events, const struct workload *workload,
+                              const struct workload_down *down)
 {
-    static const char *const starts[] = {[STANDSTILL_DOWN] = "had no Ready pod left",
-                                         [STANDSTILL_SCALED] = "was stopped by a scale to 0",
-                                         [STANDSTILL_DELETED] = "had no Ready pod left after its deletion"};
-    if (standstill->kind == STANDSTILL_DOWN && !standstill_is_full_outage(standstill))
+    static const char *const starts[] = {[WORKLOAD_FAILED] = "had no Ready pod left",
+                                         [WORKLOAD_SCALED] = "was stopped by a scale to 0",
+                                         [WORKLOAD_DELETED] = "had no Ready pod left after its deletion"};
+    if (down->kind == WORKLOAD_FAILED && !workload_down_is_long(down))
         return;
     CLEANUP_FREE char *kind = xstrndup(workload->owner, strcspn(workload->owner, "/"));
     struct event event = {.type = EVENT_WORKLOAD_DOWN,
-                          .at_us = standstill->since_us,
-                          .until_us = standstill->until_us,
+                          .at_us = down->since_us,
+                          .until_us = down->until_us,
                           .namespace = workload->namespace,
                           .owner = workload->owner,
                           .kind = kind,
                           .name = owner_name(workload->owner)};
-    events_add(events, event, "%s %s %s", kind, event.name, starts[standstill->kind]);
-    if (!standstill->has_recovered)
+    events_add(events, event, "%s %s %s", kind, event.name, starts[down->kind]);
+    if (!down->has_recovered)
         return;
     event.type = EVENT_WORKLOAD_UP;
-    event.at_us = standstill->until_us;
-    event_set_duration(&event, standstill->until_us - standstill->since_us, standstill->bound);
+    event.at_us = down->until_us;
+    event_set_duration(&event, down->until_us - down->since_us, down->bound);
     events_add(events, event, "%s %s had a Ready pod again, after it was %s for %s", kind, event.name,
-               standstill->kind == STANDSTILL_SCALED ? "stopped" : "down",
+               down->kind == WORKLOAD_SCALED ? "stopped" : "down",
                phrase_duration(event.duration_us, event.bound).text);
 }
 
@@ -256,8 +256,8 @@ void events_add_members(struct events *events, const struct members *members)
         const struct workload *workload = &members->workloads[i];
         for (size_t k = 0; k < workload->member_count; k++)
             add_member(events, workload, workload->members[k].items);
-        for (size_t k = 0; k < workload->standstill_count; k++)
-            add_standstill(events, workload, &workload->standstills[k]);
+        for (size_t k = 0; k < workload->down_count; k++)
+            add_workload_down(events, workload, &workload->downs[k]);
     }
     for (size_t i = 0; i < members->warning_count; i++)
         add_warning(events, &members->warnings[i]);

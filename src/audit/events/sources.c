@@ -70,8 +70,9 @@ void events_add_edit(struct events *events, const struct model_operation *operat
     else if (!operation->changed_us && json_get(operation->detail, HISTORY_CHANGES))
         delay = xstrdup(". The controller found this edit now, and it can be older");
     CLEANUP_FREE char *version = phrase_version(operation);
-    events_add(events, event, "%s %s was %s%s%s%s%s", event.kind, event.name, edits[i].text,
-               version ? " to " : "", text_or(version, ""), rest, text_or(delay, ""));
+    events_add(events, event, "%s %s was %s%s%s%s%s", event.kind, event.name,
+               operation->is_retry ? "edited" : edits[i].text, version ? " to " : "", text_or(version, ""),
+               rest, text_or(delay, ""));
 }
 
 /* A reason such as PreemptionByScheduler says who deleted the pod. */
@@ -256,8 +257,9 @@ void events_add_outage(struct events *events, const struct model_outage *outage,
     struct phrase lasted = phrase_duration(outage->up_us - outage->down_us, outage->bound);
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     CLEANUP_FREE char *start = phrase_outage(outage, members);
-    if (outage->ready_down >= 0 && outage->replicas >= 0)
-        buf_addf(&text, ". %d of %d pods were Ready", outage->ready_down, outage->replicas);
+    int ready = members_ready_after(members, outage);
+    if (ready >= 0 && outage->replicas >= 0)
+        buf_addf(&text, ". %d of %d pods were Ready", ready, outage->replicas);
     if (outage->is_open) {
         buf_add_text(&text, ". No recovery is recorded");
         if (outage->up_us > outage->down_us)

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What counts as a sign, and what as an action. It reads no steps. */
-#include "audit/incidents/incidents.h"
+ * Reads the signs that notes and operations have, and the users' actions. */
+#include "audit/incidents/older.h"
+#include "audit/incidents/signs.h"
 
+#include "audit/model/activities.h"
 #include "audit/model/notices.h"
 #include "audit/model/trouble.h"
 #include "audit/model/wording.h"
@@ -13,10 +15,9 @@ static const char *keep(struct incidents *incidents, const char *text)
     return arena_copy_text(&incidents->notes.arena, text);
 }
 
-static void add_sign(struct incidents *incidents, struct sign sign)
+void incidents_add_sign(struct incidents *incidents, struct sign sign)
 {
-    const char **texts[] = {&sign.time.namespace, &sign.time.owner, &sign.name, &sign.reason,
-                            &sign.text};
+    const char **texts[] = {&sign.time.namespace, &sign.time.owner, &sign.name, &sign.reason, &sign.text};
     for (size_t i = 0; sign.text && i < ARRAY_SIZE(texts); i++)
         *texts[i] = keep(incidents, *texts[i]);
     if (sign.time.owner && sign.time.namespace)
@@ -27,80 +28,34 @@ static void add_outages(struct incidents *incidents, const struct model_outage *
 {
     for (size_t i = 0; i < count; i++) {
         const struct model_outage *outage = &outages[i];
-        add_sign(incidents,
-                    (struct sign){.time = outage_time(outage),
+        if (outage->has_sign)
+            continue;
+        bool is_bad = !outage->has_members && verdict_of(outage) == VERDICT_BAD;
+        CLEANUP_FREE char *text = is_bad ? phrase_outage(outage, &incidents->members) : NULL;
+        incidents_add_sign(
+            incidents, (struct sign){.time = outage_time(outage),
                                      .bound = outage->bound,
                                      .is_open = outage->is_open,
                                      .name = outage->from ?: outage->pod,
                                      .reason = outage->is_overlap ? HISTORY_REASON_OVERLAP : outage->reason,
                                      .exit_code = outage->exit_code,
+                                     .is_bad = is_bad,
+                                     .is_down = is_bad,
+                                     .text = text,
                                      .outage = outage});
     }
-}
-
-/* A workload that does not return was removed on purpose. */
-static void add_deletion(struct incidents *incidents, const struct workload *workload,
-                         const struct standstill *standstill)
-{
-    if (standstill->kind != STANDSTILL_DELETED || !standstill->wanted_us ||
-        standstill->wanted_us - standstill->since_us > MEMBERS_RETURN_US)
-        return;
-    struct model_outage *shortage = xmalloc(sizeof *shortage);
-    *shortage = (struct model_outage){.namespace = workload->namespace,
-                                      .owner = workload->owner,
-                                      .down_us = standstill->since_us,
-                                      .up_us = standstill->whole_us ?: standstill->until_us,
-                                      .bound = standstill->bound |
-                                               (standstill->is_open ? BOUND_AT_LEAST : BOUND_EXACT),
-                                      .is_open = standstill->is_open,
-                                      .reason = MEMBERS_WORKLOAD_DELETED};
-    CLEANUP_FREE char *text = xasprintf("%s was deleted with its pods", workload->owner);
-    add_sign(incidents, (struct sign){.time = outage_time(shortage),
-                                            .bound = shortage->bound,
-                                            .is_open = shortage->is_open,
-                                            .name = owner_name(workload->owner),
-                                            .reason = shortage->reason,
-                                            .exit_code = MODEL_UNKNOWN,
-                                            .text = text,
-                                            .outage = shortage,
-                                            .shortage = shortage});
-}
-
-static void add_lost_volumes(struct incidents *incidents, const struct member_state *state)
-{
-    for (size_t i = 0; i < state->volume_count; i++) {
-        if (!state->volumes[i].is_lost)
-            continue;
-        CLEANUP_FREE char *text = phrase_new_volume(&state->volumes[i]);
-        add_sign(incidents, (struct sign){.time = {state->namespace, state->owner,
-                                                         state->since_us, state->since_us},
-                                                .name = state->pod,
-                                                .reason = MEMBERS_VOLUME_LOST,
-                                                .exit_code = MODEL_UNKNOWN,
-                                                .text = text});
-    }
-}
-
-static void add_members(struct incidents *incidents)
-{
-    const struct members *members = &incidents->members;
-    for (size_t i = 0; i < members->workload_count; i++)
-        for (size_t k = 0; k < members->workloads[i].standstill_count; k++)
-            add_deletion(incidents, &members->workloads[i], &members->workloads[i].standstills[k]);
-    for (size_t i = 0; i < members->all.count; i++)
-        add_lost_volumes(incidents, &members->all.items[i]);
 }
 
 static struct sign sign_of(const struct event *event)
 {
     /* The end of an operation has no label if it repeats a failure. */
     return (struct sign){.time = {event->namespace, event->owner, event->at_us, event->at_us},
-                            .is_point = true,
-                            .noted_us = event->at_us,
-                            .name = event->name,
-                            .reason = event->label ?: event_type_text(EVENT_FAILED),
-                            .exit_code = MODEL_UNKNOWN,
-                            .text = event->message};
+                         .is_point = true,
+                         .is_bad = true,
+                         .name = event->name,
+                         .reason = event->label ?: event_type_text(EVENT_FAILED),
+                         .exit_code = MODEL_UNKNOWN,
+                         .text = event->message};
 }
 
 static void add_trouble(struct incidents *incidents, const struct model_trouble *trouble)
@@ -110,15 +65,13 @@ static void add_trouble(struct incidents *incidents, const struct model_trouble 
     struct sign sign = sign_of(events.items);
     sign.release = trouble->release;
     sign.exit_code = trouble->exit_code;
-    /* A pod that fails after a drain was not down as planned. */
-    if (trouble->outage) {
-        sign.time.until_us = MAX(trouble->at_us, trouble->outage->up_us);
-        sign.is_open = trouble->outage->is_open;
-        sign.bound = trouble->outage->bound;
-        sign.is_point = false;
+
+    if (events.items->severity == EVENT_ERROR && !trouble->message) { /* a stall is a notice too */
+        if (trouble->outage)
+            signs_cover_outage(incidents, &sign, trouble->outage, trouble->at_us);
+        sign.time.since_us = trouble->at_us;
+        incidents_add_sign(incidents, sign);
     }
-    if (events.items->severity == EVENT_ERROR && !trouble->message) /* a stall is a notice too */
-        add_sign(incidents, sign);
     events_done(&events);
 }
 
@@ -136,32 +89,30 @@ static void add_notice(struct incidents *incidents, const struct model_notice *n
         return;
     CLEANUP_FREE char *text = xasprintf("%s%s: %s", notice->type == EVENT_STALLED ? "Stalled, " : "",
                                         notice->reason, notice->message);
-    add_sign(incidents, (struct sign){.time = time,
-                                            .bound = notice->bound,
-                                            .is_open = notice->is_open,
-                                            .is_point = !notice->lasts,
-                                            .is_stall = notice->type == EVENT_STALLED,
-                                            .blocks = notice->blocks && notice->since_us == notice->at_us,
-                                            .name = notice->name,
-                                            .reason = notice->reason,
-                                            .exit_code = MODEL_UNKNOWN,
-                                            .text = text});
+    incidents_add_sign(incidents, (struct sign){.time = time,
+                                                .bound = notice->bound,
+                                                .is_bad = true,
+                                                .is_open = notice->is_open,
+                                                .is_point = !notice->lasts,
+                                                .is_stall = notice->type == EVENT_STALLED,
+                                                .blocks = notice->blocks && notice->since_us == notice->at_us,
+                                                .name = notice->name,
+                                                .reason = notice->reason,
+                                                .exit_code = MODEL_UNKNOWN,
+                                                .text = text});
 }
 
 /* Extends the sign over the operation's outages that were under way: those updates did not go as planned.
  */
-static void cover_outages(struct sign *sign, const struct model_operation *operation)
+static void cover_outages(const struct incidents *incidents, struct sign *sign,
+                          const struct model_operation *operation)
 {
     int64_t at_us = sign->time.since_us;
     for (size_t i = 0; i < operation->notes.outage_count; i++) {
         const struct model_outage *outage = &operation->notes.outages[i];
         if (outage->down_us > at_us || (!outage->is_open && outage->up_us < at_us))
             continue;
-        sign->time.since_us = MIN(sign->time.since_us, outage->down_us);
-        sign->time.until_us = MAX(sign->time.until_us, outage->up_us);
-        sign->is_open |= outage->is_open;
-        sign->bound |= outage->bound;
-        sign->is_point = false;
+        signs_cover_outage(incidents, sign, outage, at_us);
         sign->operation = operation->parts[0];
     }
 }
@@ -171,7 +122,8 @@ static void add_errors(struct incidents *incidents, const struct model_operation
     for (size_t i = 0; i < operation->events.count; i++) {
         const struct event *event = &operation->events.items[i];
         struct sign sign = sign_of(event);
-        sign.needs_undo = event->type == EVENT_POD_NOT_READY && operation->notes.outage_count > 0;
+        sign.needs_undo = event->type == EVENT_POD_NOT_READY && operation->notes.outage_count > 0 &&
+                          older_applies(incidents, &sign.time);
         bool is_note = event->type == EVENT_TROUBLE || event->type == EVENT_STALLED;
         if (!sign.needs_undo && (event->severity != EVENT_ERROR || is_note))
             continue;
@@ -179,32 +131,87 @@ static void add_errors(struct incidents *incidents, const struct model_operation
             sign.time.until_us += event->duration_us;
             sign.is_point = !event->has_duration;
         } else {
-            cover_outages(&sign, operation);
+            cover_outages(incidents, &sign, operation);
         }
-        add_sign(incidents, sign);
+        incidents_add_sign(incidents, sign);
     }
 }
 
-/* A new replica and a prefetch pod have no outage. Their trouble ends with their scale, or with a rollout
- * that is abandoned before it took any pod down. */
+/* A new replica has no outage. If it has trouble, its workload lacks a pod until the scale ends, or until the
+ * wait for that pod does. Returns that time, or NULL. */
+static const struct model_outage *add_failed_scale(struct incidents *incidents,
+                                                   const struct model_operation *scale)
+{
+    const struct journal_operation_record *record = &scale->record;
+    int ready = (int)strtol(record->come_from, NULL, 10);
+    if (!str_equal(record->kind, "scale") || !model_is_troubled(scale) || scale->replicas <= ready)
+        return NULL;
+    int64_t until_us =
+        record->ended_us
+            ?: model_known_until_us(incidents->audit, scale->parts[scale->part_count - 1].journal);
+    struct model_outage time = {
+        .namespace = keep(incidents, record->namespace),
+        .owner = keep(incidents, scale->owner),
+        .down_us = record->begun_us,
+        .up_us = MAX(record->begun_us, until_us),
+        .bound = record->ended_us ? BOUND_EXACT : BOUND_AT_LEAST,
+        .tracks_primary = json_bool_or(scale->detail, HISTORY_TRACKS_PRIMARY, false),
+        .is_open = !str_equal(record->outcome, "completed"),
+        .ready_up = MODEL_UNKNOWN,
+        .reason = scale->notes.trouble_count ? keep(incidents, scale->notes.troubles->reason) : NULL};
+    /* Without members, a first replica counts as Ready unless a trouble or a wait says otherwise. */
+    bool lacks_first = scale->replicas == 1, has_started = scale->part_count > 1, has_unstarted = false;
+    for (size_t i = 0; i < scale->notes.trouble_count; i++)
+        lacks_first |= str_equal(scale->notes.troubles[i].object, "Pod") &&
+                       str_ends_with(scale->notes.troubles[i].name, "-0");
+    struct activities waits;
+    (void)activities_read(incidents->audit, scale, NULL, &waits, NULL);
+    for (size_t i = 0; i < waits.count; i++) {
+        const struct activity *wait = &waits.items[i];
+        has_started |=
+            wait->wait && str_equal(wait->begin->action, "ready") && str_equal(wait->wait->outcome, "done");
+        if (!wait->wait || !model_never_started(wait->wait))
+            continue;
+        has_unstarted = true;
+        time.reason = time.reason ?: HISTORY_REASON_NOT_READY;
+        time.bound = wait->end_us > time.up_us ? wait->bound : time.bound;
+        time.up_us = MAX(time.up_us, wait->end_us);
+    }
+    activities_done(&waits);
+    time.ready_down = MAX(ready, lacks_first || (has_unstarted && !has_started) ? 0 : 1);
+    time.has_members =
+        !older_applies(incidents, &(struct workload_time){time.namespace, time.owner, 0, time.down_us});
+    return APPEND(incidents->failed_scales, incidents->failed_scale_count, time);
+}
+
+static const struct event *find_first_error(const struct model_operation *operation, enum event_type type)
+{
+    for (size_t i = 0; i < operation->events.count; i++)
+        if (operation->events.items[i].type == type && operation->events.items[i].severity == EVENT_ERROR)
+            return &operation->events.items[i];
+    return NULL;
+}
+
+/* A pod that cannot be created and a prefetch pod have no states. Their trouble ends with their scale, or
+ * with a rollout that is abandoned before it took any pod down. */
 static void add_failed_start(struct incidents *incidents, const struct model_operation *operation)
 {
-    const struct event *first = NULL;
-    for (size_t i = 0; !first && i < operation->events.count; i++)
-        if (operation->events.items[i].type == EVENT_TROUBLE &&
-            operation->events.items[i].severity == EVENT_ERROR)
-            first = &operation->events.items[i];
+    const struct model_outage *scale = add_failed_scale(incidents, operation);
+    const struct event *first = find_first_error(operation, EVENT_TROUBLE);
     if (!first || str_equal(first->label, HISTORY_REASON_HOOK_FAILED))
+        return;
+    const struct workload *workload =
+        members_find_workload(&incidents->members, first->namespace, first->owner);
+    const struct noted_state *state = states_at(workload_find_member(workload, first->name), first->at_us);
+    if (state && state->uid)
         return;
     const struct journal_operation_record *record = &operation->record;
     struct sign sign = sign_of(first);
-    struct model_outage shortage;
-    if (downtime_find_shortage(incidents->audit, operation, &incidents->notes.arena, &shortage)) {
-        sign.outage = sign.shortage = xmalloc(sizeof shortage);
-        *sign.shortage = shortage;
-        sign.time.until_us = MAX(first->at_us, shortage.up_us);
+    if (scale) {
+        sign.time.until_us = MAX(first->at_us, record->ended_us ?: scale->up_us);
         sign.is_open = record->ended_us == 0;
-        sign.bound = shortage.bound;
+        sign.bound = sign.is_open ? BOUND_AT_LEAST : BOUND_EXACT;
+        sign.is_down = true;
     } else if (record->ended_us > first->at_us && !str_equal(record->outcome, "completed") &&
                operation->notes.outage_count == 0) {
         sign.time.until_us = record->ended_us;
@@ -213,12 +220,35 @@ static void add_failed_start(struct incidents *incidents, const struct model_ope
         return;
     }
     sign.is_point = false;
-    add_sign(incidents, sign);
+    incidents_add_sign(incidents, sign);
 }
 
 static bool is_foreign(const struct incidents *incidents, const struct model_operation *operation)
 {
     return incidents->is_foreign && incidents->is_foreign(incidents->context, operation);
+}
+
+/* What releases_judge() needs. */
+static void describe_release(struct incidents *incidents, const struct model_operation *operation,
+                             struct action *action)
+{
+    const struct event *error =
+        find_first_error(operation, EVENT_TROUBLE) ?: find_first_error(operation, EVENT_FAILED);
+    action->is_rollout = str_equal(operation->record.kind, "rollout");
+
+    action->is_found = operation->observed.is_found;
+    action->revision = keep(incidents, json_str(operation->detail, HISTORY_CONTROLLER_REVISION));
+    action->number = json_int64_or(json_get(operation->detail, HISTORY_RELEASE), HISTORY_REVISION, 0);
+    action->restores = json_int64_or(operation->detail, HISTORY_RESTORES, 0);
+    action->failure = error ? keep(incidents, error->label) : NULL;
+    action->failed_us = error ? error->at_us : 0;
+    if (!operation->is_undo)
+        return;
+    struct model_operation retry = *operation;
+    retry.is_retry = true;
+    CLEANUP_FREE char *subject = phrase_subject_of(&retry, retry.release), *predicate = phrase_action(&retry);
+    action->retry_subject = keep(incidents, subject);
+    action->retry_predicate = keep(incidents, predicate);
 }
 
 static void add_action(struct incidents *incidents, const struct model_operation *operation)
@@ -233,33 +263,39 @@ static void add_action(struct incidents *incidents, const struct model_operation
     CLEANUP_FREE char *subject = phrase_subject_of(operation, operation->release),
                       *changes = phrase_changes(operation);
     CLEANUP_FREE char *predicate = phrase_action(operation), *version = phrase_version(operation);
-    APPEND(incidents->actions, incidents->action_count,
-           (struct action){
-               .time = {keep(incidents, record->namespace), keep(incidents, operation->owner),
-                        model_edit_us(operation), record->ended_us},
-               .subject = keep(incidents, subject),
-               .changes = keep(incidents, changes),
-               .cause = keep(incidents, operation->cause),
-               .actor = keep(incidents, operation->actor),
-               .user = keep(incidents, operation->user),
-               .release = keep(incidents, operation->release),
-               .predicate = keep(incidents, predicate),
-               .version = keep(incidents, version),
-               .from_release = keep(incidents, operation->from_release),
-               .from_image = keep(incidents, record->come_from),
-               .outcome = operation->is_edit || !record->ended_us || operation->observed.lacks_end
-                              ? NULL
-                              : keep(incidents, record->outcome),
-               .is_repair = str_equal(record->kind, "repair"),
-               .is_release = str_equal(record->kind, "rollout") || operation->is_undo,
-               .is_undo = operation->is_undo,
-               .is_creation = str_equal(phrase_kind(operation), "create") || str_equal(record->kind, "adopt"),
-               .is_deletion = str_equal(record->kind, HISTORY_KIND_DELETE),
-               .hold = operation->hold,
-               .changed_us = operation->changed_us,
-               .is_partial = !operation->journal->is_neosetctl &&
-                             (str_equal(record->object, "GitLabCore") || str_equal(record->kind, "hooks")),
-               .operation = operation->parts[0]});
+    struct action *action = APPEND(
+        incidents->actions, incidents->action_count,
+        (struct action){.time = {keep(incidents, record->namespace), keep(incidents, operation->owner),
+                                 model_edit_us(operation), record->ended_us},
+                        .subject = keep(incidents, subject),
+                        .changes = keep(incidents, changes),
+                        .cause = keep(incidents, operation->cause),
+                        .actor = keep(incidents, operation->actor),
+                        .user = keep(incidents, operation->user),
+                        .release = keep(incidents, operation->release),
+                        .predicate = keep(incidents, predicate),
+                        .version = keep(incidents, version),
+                        .from_release = keep(incidents, operation->from_release),
+                        .from_image = keep(incidents, record->come_from),
+                        .outcome = operation->is_edit || !record->ended_us || operation->observed.lacks_end
+                                       ? NULL
+                                       : keep(incidents, record->outcome),
+                        .is_repair = str_equal(record->kind, "repair"),
+                        .is_release = str_equal(record->kind, "rollout") || operation->is_undo,
+                        .is_undo = operation->is_undo,
+                        .is_creation = str_equal(phrase_kind(operation), "create") ||
+                                       str_equal(record->kind, "adopt") || model_is_installation(operation),
+                        .is_deletion = str_equal(record->kind, HISTORY_KIND_DELETE),
+                        .keeps_pods = json_bool_or(operation->detail, HISTORY_ORPHANS, false) ||
+                                      json_get(operation->detail, HISTORY_RECREATION),
+                        .hold = operation->hold,
+                        .changed_us = operation->changed_us,
+                        .is_partial =
+                            !operation->journal->is_neosetctl &&
+                            (str_equal(record->object, "GitLabCore") || str_equal(record->kind, "hooks")),
+                        .operation = operation->parts[0]});
+    if (action->is_release)
+        describe_release(incidents, operation, action);
 }
 
 static bool take_operation(void *incidents, struct model_operation *operation)
@@ -268,6 +304,7 @@ static bool take_operation(void *incidents, struct model_operation *operation)
         add_action(incidents, operation);
         add_errors(incidents, operation);
         add_failed_start(incidents, operation);
+        older_add_operation(incidents, operation);
     }
     return true;
 }
@@ -303,8 +340,7 @@ static int add_earlier_actions(struct audit *audit, int64_t until_us, struct inc
 static int compare_signs(const void *a, const void *b)
 {
     const struct sign *left = a, *right = b;
-    int order = workload_time_compare(&left->time, &right->time)
-                    ?: COMPARE(!left->outage || left->shortage, !right->outage || right->shortage);
+    int order = workload_time_compare(&left->time, &right->time) ?: COMPARE(!left->outage, !right->outage);
     if (order == 0 && left->outage && right->outage)
         order = COMPARE(left->outage->is_failover, right->outage->is_failover);
     order = order ?: COMPARE(right->exit_code, left->exit_code);
@@ -321,7 +357,11 @@ static int compare_actions(const void *a, const void *b)
 /* One edit can have several records: an undo and its rollout, or a deployment and the operations for it. */
 static bool continues(const struct action *edit, const struct action *next)
 {
-    if (workload_compare(&edit->time, &next->time) != 0 || !str_equal(edit->actor, next->actor))
+    if (workload_compare(&edit->time, &next->time) != 0)
+        return false;
+    if (edit->is_deletion && edit->keeps_pods && next->keeps_pods && !next->is_deletion)
+        return next->time.since_us - edit->time.since_us < PLANNED_OUTAGE_MAX_US;
+    if (!str_equal(edit->actor, next->actor))
         return false;
     /* A GitLabCore's note and operations share a changed_us. A note of declared sizes has none. */
     if (edit->operation.id == 0 || next->operation.id == 0)
@@ -345,6 +385,9 @@ static void merge_actions(struct incidents *incidents)
         } else if (next.operation.id != 0) {
             next.time.since_us = edit->time.since_us;
             next.cause = edit->cause ?: next.cause;
+            next.edit = edit->is_rollout != next.is_rollout || edit->is_deletion != next.is_deletion
+                            ? edit->operation
+                            : edit->edit;
             *edit = next;
         }
     }
@@ -359,7 +402,14 @@ int incidents_collect(struct audit *audit, const struct audit_filter *window, st
     int r = model_read_members(audit, window, &incidents->notes, &incidents->members, err);
     if (r < 0)
         return r;
-    add_members(incidents);
+    const struct audit_filter operations = model_operations_in(window);
+    r = model_each_operation(audit, &operations, false, take_operation, incidents, err);
+    SORT(incidents->actions, incidents->action_count, compare_actions);
+    for (size_t i = 0; i < incidents->sign_count; i++)
+        if (incidents->signs[i].needs_undo)
+            older_judge(incidents, &incidents->signs[i]);
+    older_count_ready(incidents);
+    signs_add_members(incidents);
     add_outages(incidents, notes->outages, notes->outage_count);
     add_outages(incidents, notes->failovers, notes->failover_count);
     add_outages(incidents, notes->overlaps, notes->overlap_count);
@@ -367,11 +417,8 @@ int incidents_collect(struct audit *audit, const struct audit_filter *window, st
         add_trouble(incidents, &notes->troubles[i]);
     for (size_t i = 0; i < notes->notice_count; i++)
         add_notice(incidents, &notes->notices[i]);
-    const struct audit_filter operations = model_operations_in(window);
-    r = model_each_operation(audit, &operations, false, take_operation, incidents, err);
     SORT(incidents->signs, incidents->sign_count, compare_signs);
-    SORT(incidents->actions, incidents->action_count, compare_actions);
-    incidents_judge(incidents);
+    incidents_find_edges(incidents);
     if (r == 0 && window->since_us)
         r = add_earlier_actions(audit, window->since_us, incidents, err);
     merge_actions(incidents);

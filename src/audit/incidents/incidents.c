@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Groups signs into incidents, in one pass over the signs and the actions. */
-#include "audit/incidents/incidents.h"
+#include "audit/incidents/older.h"
+#include "audit/incidents/releases.h"
+
+#include "audit/model/findings.h"
 
 #include "journal/history.h"
 
@@ -28,8 +31,7 @@ size_t incidents_first_action_after(const struct incidents *incidents, struct wo
 }
 
 /* The pod failed in this incident, has not been updated since, and does not go down for this edit. */
-static bool fails_again(const struct incident *incident, const struct sign *sign,
-                        const struct action *edit)
+static bool fails_again(const struct incident *incident, const struct sign *sign, const struct action *edit)
 {
     const struct model_outage *outage = sign->outage;
     if (!outage ||
@@ -50,8 +52,7 @@ static bool belongs(const struct incidents *incidents, const struct incident *in
     size_t end = incidents_first_action_after(incidents, *time, sign->time.since_us);
     for (size_t i = incidents_first_action_after(incidents, *time, time->until_us); i < end; i++)
         if (!incidents->actions[i].is_repair &&
-            !(incidents->actions[i].is_deletion &&
-              sign->time.since_us - time->until_us < PODS_FOLLOW_US) &&
+            !(incidents->actions[i].is_deletion && sign->time.since_us - time->until_us < PODS_FOLLOW_US) &&
             !fails_again(incident, sign, &incidents->actions[i]))
             return false;
     return true;
@@ -66,7 +67,8 @@ static bool outlasts_crashes(const struct incident *incident, const struct sign 
         stall->time.until_us - outage->up_us >= APART_US)
         return false;
     for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++) {
-        const struct member_state *state = states_at(&incident->workload->members[i], stall->time.until_us - 1);
+        const struct noted_state *state =
+            states_at(&incident->workload->members[i], stall->time.until_us - 1);
         if (state && state->uid && !state->is_ready)
             return false;
     }
@@ -76,21 +78,34 @@ static bool outlasts_crashes(const struct incident *incident, const struct sign 
 static void extend(struct incident *incident, const struct sign *sign)
 {
     incident->sign_count = (size_t)(sign - incident->signs) + 1;
-    incident->has_bad_outage |= sign->outage || (sign->noted_us && !sign->is_point);
+    incident->has_bad_outage |= sign->is_down;
     incident->lost_volumes += str_equal(sign->reason, MEMBERS_VOLUME_LOST);
     if (!incident->release && str_equal(sign->name, incident->signs->name))
         incident->release = sign->release;
     /* What is open lasts until the journal's last entry, which can be the end of something else. */
-    bool must_be_later = sign->is_point || (incident->last && incident->last->is_open);
-    if (sign->time.until_us < incident->time.until_us + must_be_later ||
-        outlasts_crashes(incident, sign))
+    bool must_be_later = sign->is_point || (incident->outlasts_signs && !incident->has_end) ||
+                         (incident->last && incident->last->is_open);
+    if (sign->time.until_us < incident->time.until_us + must_be_later || outlasts_crashes(incident, sign))
         return;
-    if (!incident->last || sign->outage || sign->is_open ||
-        sign->time.until_us > incident->time.until_us)
+    if (!incident->last || sign->outage || sign->is_open || sign->time.until_us > incident->time.until_us)
         incident->last = sign;
     incident->time.until_us = sign->time.until_us;
+    incident->outlasts_signs = false;
     incident->has_end = !sign->is_open && !sign->is_point;
     incident->bound = sign->is_point ? BOUND_AT_LEAST : sign->bound;
+}
+
+/* An incident lasts until a member serves and the workload is not short. */
+static void extend_to_recovery(struct incident *incident, const struct sign *sign)
+{
+    if (sign->well_us <= incident->time.until_us + US_PER_S / 10)
+        return;
+    const struct ready_levels *levels = &incident->workload->levels;
+    incident->has_end = sign->well_us != INT64_MAX;
+    incident->time.until_us =
+        MAX(incident->time.until_us, MIN(sign->well_us, levels->items[levels->count - 1].until_us));
+    incident->bound = incident->has_end ? BOUND_EXACT : BOUND_AT_LEAST;
+    incident->outlasts_signs = true;
 }
 
 static void sum_impact(struct incidents *incidents, struct incident *incident)
@@ -100,34 +115,35 @@ static void sum_impact(struct incidents *incidents, struct incident *incident)
     while (sign > incidents->signs && workload_compare(&sign[-1].time, time) == 0 &&
            sign[-1].time.since_us >= time->since_us - PLANNED_OUTAGE_MAX_US)
         sign--;
-    CLEANUP_FREE struct model_outage *outages = NULL;
-    size_t count = 0;
-    for (; sign < end && workload_compare(&sign->time, time) == 0 &&
-           sign->time.since_us <= time->until_us;
+    struct downtime sum = {time->namespace, time->owner, .reasons = ""};
+    downtime_add_time(&sum, incidents_levels(incidents, time), time->since_us, time->until_us);
+    bool is_measured = sum.below_desired_us > 0;
+    incident->bound |= is_measured ? sum.bound : BOUND_EXACT;
+    for (; sign < end && workload_compare(&sign->time, time) == 0 && sign->time.since_us <= time->until_us;
          sign++) {
         bool is_inside = sign->time.until_us > time->since_us && sign->time.since_us < time->until_us;
         if (!sign->outage || !(is_inside || (sign->is_bad && sign >= incident->signs)))
             continue;
+        is_measured |= !sign->outage->is_overlap;
         if (sign->outage->is_overlap)
             incident->overlap_us += sign->time.until_us - sign->time.since_us;
         else
-            APPEND(outages, count, *sign->outage);
+            downtime_add_outage(&sum, sign->outage, time, &incidents->notes.arena);
     }
-    const struct audit_filter range = {.since_us = time->since_us, .until_us = time->until_us};
-    if (count > 0)
-        incident->impact = downtime_sum(outages, count, &incidents->members, &range, &incidents->notes.arena);
+    if (is_measured)
+        incident->impact = sum;
 }
 
 /* The pod's state when it went down, if it got another revision only afterwards. */
-static const struct member_state *find_outdated(const struct incident *incident)
+static const struct noted_state *find_outdated(const struct incident *incident)
 {
     const struct sign *first = incident->signs;
-    const struct member_states *member = workload_find_member(incident->workload, first->name);
-    const struct member_state *before = first->outage ? states_at(member, first->time.since_us - 1) : NULL;
+    const struct noted_states *member = workload_find_member(incident->workload, first->name);
+    const struct noted_state *before = first->outage ? states_at(member, first->time.since_us - 1) : NULL;
     int64_t until_us = incident->action_count > 0 && !incident->actions->is_repair
                            ? MIN(first->time.until_us, incident->actions->time.since_us - US_PER_S)
                            : first->time.until_us;
-    for (const struct member_state *later = before; later && later->since_us <= until_us;
+    for (const struct noted_state *later = before; later && later->since_us <= until_us;
          later = state_next(later))
         if (later->uid && !str_equal(later->uid, before->uid))
             return str_equal(later->revision, before->revision) ? NULL : before;
@@ -141,13 +157,14 @@ static void find_release(struct incident *incident, const struct action *rollout
     const struct sign *first = incident->signs;
     struct model_part part = first->outage ? first->outage->operation : first->operation;
     bool is_update = part.id == rollout->operation.id && part.journal == rollout->operation.journal;
-    const struct member_state *outdated = is_update ? NULL : find_outdated(incident);
+    const struct noted_state *outdated = is_update ? NULL : find_outdated(incident);
     if (outdated) {
         incident->release =
             str_equal(state_image(outdated), rollout->from_image) ? rollout->from_release : NULL;
         return;
     }
-    bool has_reached = is_update || (first->outage && str_equal(rollout->outcome, "completed") &&
+    bool has_reached = is_update || ((first->is_down || first->exit_code != MODEL_UNKNOWN) &&
+                                     str_equal(rollout->outcome, "completed") &&
                                      rollout->time.until_us <= first->time.since_us);
     if (!incident->release && has_reached)
         incident->release = rollout->release;
@@ -196,16 +213,18 @@ static void group(struct incidents *incidents, const struct audit_filter *filter
         if (!sign->is_bad)
             continue;
         if (!last || !belongs(incidents, last, sign))
-            last = APPEND(incidents->items, incidents->count,
-                          (struct incident){.time = sign->time,
-                                            .bound = BOUND_AT_LEAST,
-                                            .signs = sign,
-                                            .workload = members_find_workload(&incidents->members,
-                                                                              sign->time.namespace,
-                                                                              sign->time.owner)});
+            last =
+                APPEND(incidents->items, incidents->count,
+                       (struct incident){.time = sign->time,
+                                         .bound = BOUND_AT_LEAST,
+                                         .signs = sign,
+                                         .workload = members_find_workload(
+                                             &incidents->members, sign->time.namespace, sign->time.owner)});
         extend(last, sign);
+        extend_to_recovery(last, sign);
     }
     link_actions(incidents);
+    releases_judge(incidents, filter->until_us ?: INT64_MAX);
     size_t kept = 0;
     for (size_t i = 0; i < incidents->count; i++) {
         struct incident incident = incidents->items[i];
@@ -260,11 +279,14 @@ int incidents_read(struct audit *audit, const struct audit_filter *filter, struc
         }
         window.since_us = MAX(filter->since_us - margin_us, 0);
         window.until_us += filter->until_us ? margin_us : 0;
+        findings_forget(audit);
         int r = incidents_collect(audit, &window, incidents, err);
         if (r < 0)
             return r;
         group(incidents, filter);
-        if (!mark_partial(incidents, &window) || margin_us == MODEL_SEARCH_US)
+        bool is_partial = mark_partial(incidents, &window);
+        is_partial |= releases_mark_partial(incidents, &window);
+        if (!is_partial || margin_us == MODEL_SEARCH_US)
             return 0;
         incidents_done(incidents);
     }
@@ -272,8 +294,8 @@ int incidents_read(struct audit *audit, const struct audit_filter *filter, struc
 
 void incidents_done(struct incidents *incidents)
 {
-    for (size_t i = 0; i < incidents->sign_count; i++)
-        free(incidents->signs[i].shortage);
+    older_free(incidents->older);
+    free(incidents->failed_scales);
     free(incidents->items);
     free(incidents->signs);
     free(incidents->actions);

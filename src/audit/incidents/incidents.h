@@ -5,32 +5,28 @@
  * deploy/docs/reference/postmortem.md has the rules. */
 #pragma once
 
-#include "audit/model/downtime.h"
+#include "audit/incidents/downtime.h"
 #include "audit/model/verdict.h"
 #include "audit/report/rows.h"
 
-struct workload_time {
-    const char *namespace, *owner; /* Kind/name */
-    int64_t since_us, until_us;
-};
-
-/* An outage, a time with no primary or too many, a problem or an error. */
+/* Evidence of an incident: a pod that was down, a time with no primary or too many, a problem or an error. */
 struct sign {
     struct workload_time time;
     enum model_bound bound;
-    bool is_bad;      /* else it counts only towards the impact, as a planned outage does */
-    bool is_open;     /* it lasted at least until its until_us */
-    bool is_point;    /* only its start is recorded */
-    bool blocks;      /* a new problem that holds up work */
-    bool is_stall;    /* the condition Stalled */
-    bool needs_undo;  /* an updated pod that is not Ready may just be slow, unless the user rolls back */
-    int64_t noted_us; /* of an error, whose time can include the outage before it; else 0 */
+    bool is_bad;     /* else it counts only towards the impact, as a planned outage does */
+    bool is_open;    /* it lasted at least until its until_us */
+    bool is_point;   /* only its start is recorded */
+    bool blocks;     /* a new problem that holds up work */
+    bool is_stall;   /* the condition Stalled */
+    bool is_down;    /* pods were down, and not as planned */
+    bool needs_undo; /* see older_judge() */
+    int64_t well_us; /* when the workload had recovered, if that is later; INT64_MAX: it has not */
     const char *name, *reason, *release;
     int exit_code;
     const char *text; /* a sentence, without a full stop; NULL unless it is bad */
     const struct model_outage *outage;
-    struct model_outage *shortage; /* owned; also its outage. See downtime_find_shortage() */
-    struct model_part operation;   /* whose outages it covers */
+    const struct member_down *down;
+    struct model_part operation; /* whose outages it covers */
 };
 
 /* A user's change, or a repair. It lasts as long as its operation. */
@@ -42,8 +38,15 @@ struct action {
     const char *from_release, *from_image;
     const char *outcome; /* NULL for a mere edit, and while it is open */
     bool is_repair, is_release, is_undo, is_creation;
-    bool is_partial; /* one of the operations for a GitLabCore's edit, or one attempt of them */
-    bool is_deletion;
+    bool is_partial;              /* one of the operations for a GitLabCore's edit, or one attempt of them */
+    bool is_deletion, keeps_pods; /* the latter of an orphan delete, and of the recreation after it */
+    bool is_rollout, is_found;
+    const char *revision;     /* the name of its ControllerRevision, if recorded */
+    int64_t number, restores; /* of its revision, and what that was before an undo; or 0 */
+    const char *failure;      /* why it failed, or the reason of the incident that followed it */
+    int64_t failed_us;
+    const char *retry_subject, *retry_predicate; /* of an undo, in case that it is no rollback */
+    struct model_part edit; /* the undo that began this rollout, or the delete before this recreation */
     struct model_hold hold;
     int64_t changed_us;          /* see HISTORY_CHANGED_US */
     struct model_part operation; /* id 0: none */
@@ -52,13 +55,14 @@ struct action {
 struct incident {
     struct workload_time time;
     enum model_bound bound;
-    bool has_end;                   /* else until_us is the last time at which it is known to have lasted */
-    const struct sign *signs; /* oldest first; the first is its first sign */
-    const struct action *actions;   /* during it */
+    bool has_end;                 /* else until_us is the last time at which it is known to have lasted */
+    const struct sign *signs;     /* oldest first; the first is its first sign */
+    const struct action *actions; /* during it */
     size_t sign_count, action_count;
-    const struct sign *last;      /* to end */
+    const struct sign *last;         /* to end */
     const struct workload *workload; /* NULL if its members were not recorded */
-    struct downtime impact;
+    struct downtime impact;          /* its owner is NULL if nothing was measured */
+    bool outlasts_signs;             /* it ended only when the workload recovered */
     int64_t overlap_us;
     size_t lost_volumes;
     bool has_bad_outage;          /* else its pods were down only as planned */
@@ -73,16 +77,19 @@ struct incidents {
     bool (*is_foreign)(const void *context, const struct model_operation *operation);
     const void *context;
 
-    struct incident *items;   /* oldest first */
-    struct sign *signs; /* these two by workload, then oldest first */
+    struct incident *items; /* oldest first */
+    struct sign *signs;     /* these two by workload, then oldest first */
     struct action *actions;
     struct workload_time
         *spans; /* in that order too: of all incidents that were read, also outside the filter */
     struct workload_time *edges; /* since_us is the start or end of a bad sign */
     size_t count, sign_count, action_count, span_count, edge_count;
+    struct older *older;                /* see older.h */
+    struct model_outage *failed_scales; /* they have no pod */
+    size_t failed_scale_count;
     struct members members;
     struct model_notes notes;
-    const struct audit *audit;
+    struct audit *audit;
 };
 
 /* The incidents of the filter's workloads that overlap its time range. Call incidents_done() in any case. */
@@ -93,8 +100,13 @@ void incidents_done(struct incidents *incidents);
 int incidents_collect(struct audit *audit, const struct audit_filter *window, struct incidents *incidents,
                       struct error **err);
 
-/* A part of that: sets each sign's is_bad. */
-void incidents_judge(struct incidents *incidents);
+/* Keeps copies of the sign's strings, if it has a text. */
+void incidents_add_sign(struct incidents *incidents, struct sign sign);
+/* Empty if nothing is known. */
+const struct ready_levels *incidents_levels(const struct incidents *incidents,
+                                            const struct workload_time *of);
+/* Prepares incidents_is_bad(). */
+void incidents_find_edges(struct incidents *incidents);
 /* The index of the workload's first action after this time, or of where it would be. */
 size_t incidents_first_action_after(const struct incidents *incidents, struct workload_time time,
                                     int64_t at_us);

@@ -10,18 +10,17 @@
 
 enum { EXIT_SIGKILL = 137, EXIT_SIGTERM = 143 };
 
-static bool has_new_image(const struct member_state *state)
+static bool has_new_image(const struct noted_state *state)
 {
     for (size_t i = 0; i < state->container_count; i++) {
-        const struct member_container *old =
-            state_find_container(state->previous, state->containers[i].name);
+        const struct member_container *old = state_find_container(state->previous, state->containers[i].name);
         if (old && !str_equal(old->image, state->containers[i].image))
             return true;
     }
     return false;
 }
 
-static int64_t find_stop_by_us(const struct member_state *state, const struct member_container *old,
+static int64_t find_stop_by_us(const struct noted_state *state, const struct member_container *old,
                                const struct member_container *container)
 {
     if (old->waiting || old->exits > old->restarts) /* it is not running */
@@ -42,10 +41,10 @@ static bool was_asked_to_stop(const struct member_container *container, int64_t 
 }
 
 /* An exit shows before its restart is counted, and a count can rise by several at once. */
-static void count_exits(const struct member_state *state, struct member_container *container)
+static void count_exits(const struct noted_state *state, struct member_container *container)
 {
     static const struct member_container unstarted = {0};
-    const struct member_state *previous = state->previous;
+    const struct noted_state *previous = state->previous;
     const struct member_container *old = previous && str_equal(previous->uid, state->uid)
                                              ? state_find_container(previous, container->name)
                                              : NULL;
@@ -67,13 +66,13 @@ static void count_exits(const struct member_state *state, struct member_containe
 }
 
 /* `neosetctl replace` can delete a pod that is down, instead of evicting it. */
-static bool was_replaced_while_down(const struct member_state *first, const char *claim)
+static bool was_replaced_while_down(const struct noted_state *first, const char *claim)
 {
     const struct member_volume *volume = state_find_volume(first, claim);
-    const struct member_state *before = first->previous;
+    const struct noted_state *before = first->previous;
     if (!volume || !volume->is_terminating || !before || before->is_ready || state_is_deleted(before))
         return false;
-    for (const struct member_state *state = first; state && state->since_us - first->since_us <= REPLACE_US;
+    for (const struct noted_state *state = first; state && state->since_us - first->since_us <= REPLACE_US;
          state = state_next(state))
         if (state->is_terminating || !str_equal(state->uid, before->uid))
             return !state->reason || !strstr(state->reason, "By");
@@ -81,11 +80,11 @@ static bool was_replaced_while_down(const struct member_state *first, const char
 }
 
 /* `last` is the last state with the old volume. */
-static bool was_given_up(const struct workload *workload, const struct member_state *last,
-                         const struct member_state *now, const char *claim)
+static bool was_given_up(const struct workload *workload, const struct noted_state *last,
+                         const struct noted_state *now, const char *claim)
 {
-    const struct member_state *first = last, *evicted = NULL;
-    for (const struct member_state *state = last; state; state = state->previous) {
+    const struct noted_state *first = last, *evicted = NULL;
+    for (const struct noted_state *state = last; state; state = state->previous) {
         const struct member_volume *volume = state_find_volume(state, claim);
         if (!volume || !volume->is_terminating)
             break;
@@ -93,23 +92,27 @@ static bool was_given_up(const struct workload *workload, const struct member_st
             evicted = state;
         first = state;
     }
-    if (evicted && evicted->since_us - first->since_us <= REPLACE_US)
+    bool may_be_replaced = !model_is_statefulset(now->owner);
+    if (may_be_replaced && evicted && evicted->since_us - first->since_us <= REPLACE_US)
         return true;
-    const struct member_state *own = workload_find_absence(workload, now->pod, first->since_us, now->since_us);
+    const struct noted_state *own = workload_find_absence(workload, now->pod, first->since_us, now->since_us);
     if (!own)
-        return was_replaced_while_down(first, claim);
+        return may_be_replaced && was_replaced_while_down(first, claim);
     if (state_is_deleted(own))
         return now->since_us - own->since_us > MEMBERS_RETURN_US;
+    int64_t ordinal = member_ordinal(now->pod);
     for (; own && own->since_us <= now->since_us; own = state_next(own))
-        if (own->scale_deletes)
+        if (own->scale_deletes || /* or the member was scaled away while others stayed */
+            (own->replicas > 0 && !state_is_deleted(own) &&
+             (ordinal < own->start || ordinal - own->start >= own->replicas)))
             return true;
     return false;
 }
 
-static void compare_volume(const struct workload *workload, const struct member_state *state,
+static void compare_volume(const struct workload *workload, const struct noted_state *state,
                            struct member_volume *volume)
 {
-    for (const struct member_state *last = state->previous; volume->volume && last && !last->is_released;
+    for (const struct noted_state *last = state->previous; volume->volume && last && !last->is_released;
          last = last->previous) {
         const struct member_volume *old = state_find_volume(last, volume->claim);
         if (!old || !old->volume)
@@ -123,9 +126,9 @@ static void compare_volume(const struct workload *workload, const struct member_
     }
 }
 
-void members_find_changes(const struct workload *workload, struct member_states *member)
+void members_find_changes(const struct workload *workload, struct noted_states *member)
 {
-    for (struct member_state *state = member->items; state < member->items + member->count; state++) {
+    for (struct noted_state *state = member->items; state < member->items + member->count; state++) {
         for (size_t i = 0; i < state->container_count; i++)
             count_exits(state, &state->containers[i]);
         for (size_t i = 0; i < state->volume_count; i++)

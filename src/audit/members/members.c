@@ -1,36 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Joins the notes of all journals into one sequence of states for each member, and looks states up. */
+ * Joins the notes of all journals into one sequence of states for each member. */
 #include "audit/members/members.h"
 
 #include "audit/query/records.h"
 
-static int compare_owners(const struct member_state *left, const struct member_state *right)
+static int compare_owners(const struct noted_state *left, const struct noted_state *right)
 {
     return strcmp(left->owner, right->owner) ?: strcmp(left->namespace, right->namespace);
 }
 
-static int compare_members(const struct member_state *left, const struct member_state *right)
+static int compare_members(const struct noted_state *left, const struct noted_state *right)
 {
     return compare_owners(left, right) ?: strverscmp(left->pod, right->pod);
 }
 
 static int by_member_then_journal(const void *a, const void *b)
 {
-    const struct member_state *left = a, *right = b;
+    const struct noted_state *left = a, *right = b;
     int order = compare_members(left, right) ?: COMPARE(left->journal, right->journal);
     return order ?: COMPARE(left->seq, right->seq);
 }
 
 static int by_writing(const void *a, const void *b)
 {
-    const struct member_state *left = a, *right = b;
+    const struct noted_state *left = a, *right = b;
     return COMPARE(left->noted_us, right->noted_us) ?: COMPARE(left->seq, right->seq);
 }
 
 static int by_start(const void *a, const void *b)
 {
-    const struct member_state *left = a, *right = b;
+    const struct noted_state *left = a, *right = b;
     /* The clock can go back between two notes of one journal. */
     int order = left->journal == right->journal ? COMPARE(left->seq, right->seq) : by_writing(a, b);
     return COMPARE(left->since_us, right->since_us) ?: order;
@@ -49,7 +49,7 @@ static bool is_same_volume(const struct member_volume *a, const struct member_vo
            str_equal(a->capacity, b->capacity) && a->is_terminating == b->is_terminating;
 }
 
-static bool is_same_state(const struct member_state *a, const struct member_state *b)
+static bool is_same_state(const struct noted_state *a, const struct noted_state *b)
 {
     bool is_same = state_runs_same(a, b) && a->is_terminating == b->is_terminating &&
                    str_equal(a->node, b->node) && str_equal(a->reason, b->reason) &&
@@ -65,14 +65,14 @@ static bool is_same_state(const struct member_state *a, const struct member_stat
 }
 
 /* The notes that are dropped move behind the member's count, where members_done() frees them. */
-static void keep_note(struct member_states *member, size_t index)
+static void keep_note(struct noted_states *member, size_t index)
 {
-    struct member_state dropped = member->items[member->count];
+    struct noted_state dropped = member->items[member->count];
     member->items[member->count++] = member->items[index];
     member->items[index] = dropped;
 }
 
-static void merge_journals(struct member_state *notes, size_t count)
+static void merge_journals(struct noted_state *notes, size_t count)
 {
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && notes[end].journal == notes[first].journal)
@@ -83,10 +83,10 @@ static void merge_journals(struct member_state *notes, size_t count)
 }
 
 /* notes are one member's, by journal. */
-static struct member_states order_notes(const struct audit *audit, struct member_state *notes, size_t count)
+static struct noted_states order_notes(const struct audit *audit, struct noted_state *notes, size_t count)
 {
     merge_journals(notes, count);
-    struct member_states member = {.items = notes};
+    struct noted_states member = {.items = notes};
     bool has_noted[AUDIT_JOURNALS_MAX] = {0};
     int64_t latest_us = 0;
     for (size_t i = 0; i < count; i++) {
@@ -107,15 +107,23 @@ static struct member_states order_notes(const struct audit *audit, struct member
     return member;
 }
 
-static struct member_states join_notes(struct member_states notes, int64_t known_us)
+static struct noted_states join_notes(struct noted_states notes, int64_t known_us)
 {
-    struct member_states member = {.items = notes.items};
-    for (size_t i = 0; i < notes.count; i++)
-        if (i == 0 || notes.items[i].folded_us ||
-            !is_same_state(&member.items[member.count - 1], &notes.items[i]))
+    struct noted_states member = {.items = notes.items};
+    for (size_t i = 0; i < notes.count; i++) {
+        const struct noted_state *note = &notes.items[i];
+        struct noted_state *last = i > 0 ? &member.items[member.count - 1] : NULL;
+        /* A pod that is found with a later transition can have been down in between. */
+        if (!last || note->folded_us || !is_same_state(last, note) ||
+            (note->is_found && !note->is_terminating && note->ready_us > last->ready_us)) {
             keep_note(&member, i);
+        } else {
+            last->is_gated |= note->is_gated;
+            last->folding_us = MAX(last->folding_us, note->folding_us);
+        }
+    }
     for (size_t i = 0; i < member.count; i++) {
-        struct member_state *state = &member.items[i];
+        struct noted_state *state = &member.items[i];
         state->previous = i > 0 ? state - 1 : NULL;
         state->is_open = i + 1 == member.count;
         state->until_us = state->is_open ? MAX(known_us, state->since_us) : state[1].since_us;
@@ -145,7 +153,7 @@ static void mark_missing_objects(struct members *members)
     for (size_t i = 0; i < members->warning_count; i++) {
         const struct member_warning *warning = &members->warnings[i];
         const struct workload *workload = members_find_workload(members, warning->namespace, warning->owner);
-        const struct member_state *state =
+        const struct noted_state *state =
             states_at(workload_find_member(workload, warning->pod), warning->last_us);
         if (warning->missing && state && !state->is_ready &&
             state->until_us - state->since_us >= 20 * US_PER_S)
@@ -153,14 +161,99 @@ static void mark_missing_objects(struct members *members)
     }
 }
 
-void members_finish(struct members *members, const struct audit *audit, int64_t until_us)
+void members_add_gap(void *context, const struct model_gap *gap)
+{
+    struct members *members = context;
+    APPEND(members->gaps, members->gap_count, *gap)->text = NULL;
+}
+
+static int compare_gaps(const void *a, const void *b)
+{
+    return COMPARE(((const struct model_gap *)a)->since_us, ((const struct model_gap *)b)->since_us);
+}
+
+static int64_t find_recorded_us(const struct workload *workload)
+{
+    const struct noted_state *own = workload->own.items;
+    int64_t recorded_us = own->is_found && !own->is_repeated ? own->noted_us : own->since_us;
+    for (size_t i = 0; i < workload->member_count; i++)
+        if (workload->members[i].items->is_repeated)
+            recorded_us = MAX(recorded_us, workload->members[i].items->since_us);
+    return recorded_us;
+}
+
+/* An outage's notes have two facts that states lack: whether a pod that was found down had served, and
+ * whether Kubernetes or the controller took it down for an update. */
+static void take_found_outage(const struct members *members, struct model_outage *outage)
+{
+    const struct workload *workload = members_find_workload(members, outage->namespace, outage->owner);
+    const struct noted_states *member = workload_find_member(workload, outage->pod);
+    if (!member || !workload->own.items)
+        return;
+    outage->has_members = members_cover(members, outage);
+    const struct noted_state *first = member->items;
+    /* Under OnDelete, an updated pod that has never been Ready can be a standby. */
+    bool may_be_standby =
+        workload->own.items->is_on_delete && outage->down_us <= first->created_us + US_PER_S;
+    if (!first->is_ready && !may_be_standby && state_has_older_pod(first) &&
+        outage->down_us <= first->since_us + MEMBERS_SLACK_US && outage->up_us >= first->since_us)
+        workload->members[member - workload->members].found_outage = outage;
+}
+
+/* The outages of a flapping pod share one row. */
+static void link_outage(struct members *members, struct model_outage *outage)
+{
+    const struct noted_states *member =
+        workload_find_member(members_find_workload(members, outage->namespace, outage->owner), outage->pod);
+    for (struct member_down *down = member_down_from(member, outage->down_us);
+         down && down < member->downs + member->down_count && down->since_us <= outage->up_us; down++) {
+        int64_t apart_us = llabs(down->since_us - outage->down_us);
+        if (!down->outage || apart_us < llabs(down->since_us - down->outage->down_us))
+            down->outage = outage;
+        if (outage->is_update && apart_us < MEMBERS_SLACK_US) {
+            down->is_asked = true;
+            members->all.items[down->first - members->all.items].is_update =
+                model_is_statefulset(outage->owner);
+        }
+    }
+}
+
+static void count_ready(struct members *members, struct model_notes *notes)
+{
+    SORT(members->gaps, members->gap_count, compare_gaps);
+    for (size_t i = 0; i < members->workload_count; i++)
+        if (members->workloads[i].own.items)
+            members->workloads[i].recorded_us = find_recorded_us(&members->workloads[i]);
+    for (size_t i = 0; i < notes->outage_count; i++)
+        take_found_outage(members, &notes->outages[i]);
+    for (size_t i = 0; i < members->workload_count; i++) {
+        if (members->workloads[i].own.items)
+            members_count_ready(members, &members->workloads[i]);
+        members_rate_levels(&members->workloads[i]);
+    }
+    for (size_t i = 0; i < notes->outage_count; i++)
+        link_outage(members, &notes->outages[i]);
+}
+
+/* The last time at which this kind of workload was recorded. */
+static int64_t find_known_us(const struct members *members, const struct audit *audit, const char *kind)
 {
     int64_t known_us = 0;
     for (size_t i = 0; i < audit->count; i++)
-        if (!audit->journals[i].is_neosetctl)
+        if (!audit->journals[i].is_neosetctl && audit_reads(audit, &audit->journals[i]))
             known_us = MAX(known_us, model_known_until_us(audit, &audit->journals[i]));
-    known_us = MIN(known_us, until_us ?: INT64_MAX);
-    struct member_state *all = members->all.items;
+    for (size_t i = 0; i < members->gap_count; i++)
+        if (!members->gaps[i].until_us && model_gap_concerns(&members->gaps[i], kind))
+            known_us = MIN(known_us, members->gaps[i].since_us);
+    return known_us;
+}
+
+void members_finish(struct members *members, const struct audit *audit, int64_t until_us,
+                    struct model_notes *notes)
+{
+    const int64_t known_us[] = {find_known_us(members, audit, "NeoSet"),
+                                find_known_us(members, audit, "StatefulSet")};
+    struct noted_state *all = members->all.items;
     struct workload *workload = NULL;
     SORT(all, members->all.count, by_member_then_journal);
     for (size_t first = 0, end = 0; first < members->all.count; first = end) {
@@ -170,27 +263,17 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
             workload =
                 APPEND(members->workloads, members->workload_count,
                        (struct workload){.namespace = all[first].namespace, .owner = all[first].owner});
-        struct member_states joined = join_notes(order_notes(audit, &all[first], end - first), known_us);
+        struct noted_states joined =
+            join_notes(order_notes(audit, &all[first], end - first),
+                       MIN(known_us[model_is_statefulset(workload->owner)], until_us ?: INT64_MAX));
         if (*all[first].pod)
             members_find_changes(workload, APPEND(workload->members, workload->member_count, joined));
         else
             workload->own = joined;
     }
-    for (size_t i = 0; i < members->workload_count; i++)
-        members_count_ready(&members->workloads[i]);
+    count_ready(members, notes);
     keep_highest_counts(members);
     mark_missing_objects(members);
-}
-
-void members_mark_update(struct members *members, const struct model_outage *outage)
-{
-    const struct workload *workload = members_find_workload(members, outage->namespace, outage->owner);
-    const struct member_state *state =
-        states_at(workload_find_member(workload, outage->pod), outage->down_us + 2 * US_PER_S);
-    while (state && state->previous && !state->previous->is_ready)
-        state = state->previous;
-    if (state)
-        members->all.items[state - members->all.items].is_update = true;
 }
 
 void members_done(struct members *members)
@@ -200,83 +283,16 @@ void members_done(struct members *members)
         free(members->all.items[i].volumes);
     }
     for (size_t i = 0; i < members->workload_count; i++) {
+        for (size_t k = 0; k < members->workloads[i].member_count; k++)
+            free(members->workloads[i].members[k].downs);
         free(members->workloads[i].members);
-        free(members->workloads[i].levels);
-        free(members->workloads[i].standstills);
+        free(members->workloads[i].levels.items);
+        free(members->workloads[i].downs);
     }
     free(members->all.items);
     free(members->workloads);
     free(members->warnings);
+    free(members->gaps);
     arena_done(&members->arena);
     *members = (struct members){0};
-}
-
-static int compare_workloads(const void *a, const void *b)
-{
-    const struct workload *left = a, *right = b;
-    return strcmp(left->owner, right->owner) ?: strcmp(left->namespace, right->namespace);
-}
-
-const struct workload *members_find_workload(const struct members *members, const char *namespace,
-                                             const char *owner)
-{
-    const struct workload key = {.namespace = namespace, .owner = owner};
-    if (!namespace || !owner || members->workload_count == 0)
-        return NULL;
-    return bsearch(&key, members->workloads, members->workload_count, sizeof key, compare_workloads);
-}
-
-static int compare_pod(const void *pod, const void *member)
-{
-    return strverscmp(pod, ((const struct member_states *)member)->items->pod);
-}
-
-const struct member_states *workload_find_member(const struct workload *workload, const char *pod)
-{
-    if (!workload || !pod || workload->member_count == 0)
-        return NULL;
-    return bsearch(pod, workload->members, workload->member_count, sizeof *workload->members, compare_pod);
-}
-
-static int compare_time(const void *time, const void *item)
-{
-    const struct member_state *state = item;
-    int64_t at_us = *(const int64_t *)time;
-    return at_us < state->since_us ? -1 : !state->is_open && at_us >= state->until_us;
-}
-
-const struct member_state *states_at(const struct member_states *states, int64_t at_us)
-{
-    if (!states || states->count == 0)
-        return NULL;
-    return bsearch(&at_us, states->items, states->count, sizeof *states->items, compare_time);
-}
-
-const struct member_container *state_find_container(const struct member_state *state, const char *name)
-{
-    for (size_t i = 0; state && i < state->container_count; i++)
-        if (str_equal(state->containers[i].name, name))
-            return &state->containers[i];
-    return NULL;
-}
-
-const struct member_volume *state_find_volume(const struct member_state *state, const char *claim)
-{
-    for (size_t i = 0; state && i < state->volume_count; i++)
-        if (str_equal(state->volumes[i].claim, claim))
-            return &state->volumes[i];
-    return NULL;
-}
-
-const struct member_state *workload_find_absence(const struct workload *workload, const char *pod,
-                                            int64_t since_us, int64_t until_us)
-{
-    const char *dash = strrchr(pod, '-');
-    int64_t ordinal = dash ? strtoll(dash + 1, NULL, 10) : 0;
-    const struct member_state *first = states_at(&workload->own, since_us) ?: workload->own.items;
-    for (const struct member_state *own = first; own && own->since_us <= until_us; own = state_next(own))
-        if (state_is_deleted(own) || !str_equal(own->uid, first->uid) || ordinal < own->start ||
-            ordinal - own->start >= own->replicas)
-            return own;
-    return NULL;
 }

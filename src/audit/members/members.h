@@ -8,6 +8,10 @@
 
 /* A workload that is created again after a longer time has only the name in common with the old one. */
 #define MEMBERS_RETURN_US (86400 * US_PER_S)
+/* Kubernetes stores whole seconds, and the watches of two kinds are not in step. */
+#define MEMBERS_SLACK_US (2 * US_PER_S)
+/* A workload without a serving pod for this long is down, and not just restarting. */
+#define MEMBERS_DOWN_US (30 * US_PER_S)
 #define MEMBERS_EVICTED "EvictionByEvictionAPI"
 #define MEMBERS_PREEMPTED "PreemptionByScheduler"
 /* The reasons of two kinds of incident. */
@@ -38,8 +42,8 @@ struct member_volume {
     bool is_lost;                         /* that had another volume, which nobody asked neoset to remove */
 };
 
-/* A stretch of time in which a member, or the workload itself, was in one state. */
-struct member_state {
+/* A time in which a member, or the workload itself, was in one state. */
+struct noted_state {
     const char *namespace, *owner;
     const char *pod; /* "" for the workload */
     int64_t since_us, until_us;
@@ -48,7 +52,7 @@ struct member_state {
     bool is_repeated;
     const struct audit_journal *journal;
     int64_t seq, noted_us;
-    const struct member_state *previous;
+    const struct noted_state *previous;
     const char *uid; /* NULL: the pod or workload does not exist */
     bool is_terminating;
 
@@ -57,10 +61,13 @@ struct member_state {
     int64_t created_us, deleted_us, ready_us; /* by Kubernetes, in whole seconds; or 0 */
     bool is_ready;                            /* and not terminating */
     bool is_released;                         /* another controller has the pod */
-    bool is_update;    /* it begins with a deletion by the StatefulSet controller's rolling update */
-    bool lacks_object; /* by a Warning Event, such as a ConfigMap to mount */
-    int64_t folded_us; /* from then until since_us, states were left out; else 0 */
-    int folded_states;
+    bool is_gated;                            /* the controller held its readiness gate closed */
+    bool is_update;         /* it begins with a deletion by the StatefulSet controller's rolling update */
+    bool lacks_object;      /* by a Warning Event, such as a ConfigMap to mount */
+    int64_t folding_us;     /* from then on, its writer may have held changes back; else 0 */
+    int64_t folded_us;      /* from then until since_us, states were left out; else 0 */
+    int64_t folded_down_us; /* how long the pod did not serve in those, or MODEL_UNKNOWN */
+    int folded_states, folded_downs;
     struct member_container *containers;
     struct member_volume *volumes;
     size_t container_count, volume_count;
@@ -68,12 +75,30 @@ struct member_state {
     /* Of a workload. */
     int replicas, start;
     bool scale_deletes, is_on_delete;
+    /* From members_count_ready(). A deleted workload that returns still desires its members. */
+    int desired, desired_start;
+    bool is_retired; /* deleted for good, or parked at 0 replicas */
 };
 
-/* Oldest first. */
-struct member_states {
-    struct member_state *items;
-    size_t count;
+/* A time in which a desired member did not serve: an outage, or else a start. */
+struct member_down {
+    int64_t since_us, until_us;
+    enum model_bound bound;
+    bool is_outage, is_open, is_removed;
+    bool is_asked; /* it began with a deletion or an update */
+    bool is_bad;   /* it has a sign of an incident */
+    const struct noted_state *first;
+    const struct noted_state *left;      /* the pod and template that had served, or NULL */
+    const struct noted_state *successor; /* the first other pod or template, or NULL */
+    struct model_outage *outage;         /* its row in `export outages`, or NULL */
+};
+
+/* Both lists are oldest first. */
+struct noted_states {
+    struct noted_state *items;
+    struct member_down *downs;
+    size_t count, down_count;
+    const struct model_outage *found_outage; /* that was under way when the record began, or NULL */
 };
 
 /* One kind of Warning Event of one pod. */
@@ -84,18 +109,36 @@ struct member_warning {
     int64_t count, first_us, last_us;
 };
 
-/* The number of Ready pods during a time. Times that no level covers are unknown. */
+/* The number of serving pods during a time. It has no length if one pod went down just as another returned.
+ */
 struct ready_level {
     int64_t since_us, until_us;
-    int ready, replicas;
+    int ready, replicas;    /* ready can be MODEL_UNKNOWN */
+    bool is_below;          /* fewer serve than are desired */
+    bool is_estimate;       /* a gap or a fold hides a member */
+    enum model_bound bound; /* of a downtime that includes this time */
+
+    /* The rest is known only from members. */
+    const struct noted_state *own;
+    const struct noted_state *fold; /* ends a fold whose member counts as serving here, or NULL */
+    bool has_rise;                  /* a member began to serve */
+    bool is_short;                  /* is_below, and fewer serve than have ever served together */
+    bool is_unwell;                 /* an incident goes on: is_short, or nothing serves */
+    bool is_down, is_stuck;         /* part of MEMBERS_DOWN_US with none, or of five minutes without a rise */
+    int64_t short_us, well_us;      /* when it became short, and when it was no longer unwell, or INT64_MAX */
+};
+
+/* Oldest first. Times that no level covers are unknown. */
+struct ready_levels {
+    struct ready_level *items;
+    size_t count;
 };
 
 /* A time in which a workload that had served had no Ready pod. The last two kinds include the next start. */
-struct standstill {
-    enum standstill_kind { STANDSTILL_DOWN, STANDSTILL_SCALED, STANDSTILL_DELETED } kind;
+struct workload_down {
+    enum workload_down_kind { WORKLOAD_FAILED, WORKLOAD_SCALED, WORKLOAD_DELETED } kind;
     int64_t since_us, until_us;
     int64_t wanted_us; /* when pods were desired again, or 0 */
-    int64_t whole_us;  /* when all of them were Ready, or 0 */
     int replicas;
     enum model_bound bound;
     bool is_open, has_recovered; /* with neither, one of another kind follows */
@@ -103,94 +146,112 @@ struct standstill {
 
 struct workload {
     const char *namespace, *owner;
-    struct member_states own;
-    struct member_states *members;
-    struct ready_level *levels; /* without gaps, from the time at which all members are known */
-    struct standstill *standstills;
-    size_t member_count, level_count, standstill_count;
+    struct noted_states own;
+    struct noted_states *members;
+    struct ready_levels levels;
+    int64_t recorded_us; /* from then on, all members are known */
+    struct workload_down *downs;
+    size_t member_count, down_count;
 };
 
 struct members {
-    struct member_states all; /* by workload, then by member */
+    struct noted_states all; /* by workload, then by member */
     struct workload *workloads;
     struct member_warning *warnings;
-    size_t workload_count, warning_count;
+    struct model_gap *gaps; /* without their texts */
+    size_t workload_count, warning_count, gap_count;
     struct arena arena;
 };
 
 /* Ignores entries of other kinds. */
 void members_add(struct members *members, const struct audit_journal *journal,
                  const struct journal_entry *entry);
-/* Joins the notes of all journals, which were read up to until_us (0: to their ends). */
-void members_finish(struct members *members, const struct audit *audit, int64_t until_us);
-/* Sets is_update in the state with which this outage began. */
-void members_mark_update(struct members *members, const struct model_outage *outage);
+/* A model_gap_each. */
+void members_add_gap(void *context, const struct model_gap *gap);
+/* Joins the notes of all journals, which were read up to until_us (0: to their ends), and links the outages
+ * of `notes` with them. */
+void members_finish(struct members *members, const struct audit *audit, int64_t until_us,
+                    struct model_notes *notes);
 void members_done(struct members *members);
 /* The steps of members_finish() that have their own files. */
 /* notes are one member's in one journal, by sequence number. */
-void members_correct_times(struct member_state *notes, size_t count);
+void members_correct_times(struct noted_state *notes, size_t count);
 /* When the first of these notes began, which a list found. If no timestamp tells it from the state before,
  * that one counts until the finding, as it does within a journal. */
-int64_t members_date_found(const struct member_state *before, const struct member_state *notes, size_t count);
-void members_find_changes(const struct workload *workload, struct member_states *member);
-void members_count_ready(struct workload *workload);
+int64_t members_date_found(const struct noted_state *before, const struct noted_state *notes, size_t count);
+void members_find_changes(const struct workload *workload, struct noted_states *member);
+void members_count_ready(const struct members *members, struct workload *workload);
+void members_rate_levels(struct workload *workload);
 
 /* These return NULL if the journals do not say, and take NULL. */
 const struct workload *members_find_workload(const struct members *members, const char *namespace,
                                              const char *owner);
-const struct member_states *workload_find_member(const struct workload *workload, const char *pod);
-const struct member_state *states_at(const struct member_states *states, int64_t at_us);
-const struct member_container *state_find_container(const struct member_state *state, const char *name);
-const struct member_volume *state_find_volume(const struct member_state *state, const char *claim);
+const struct noted_states *workload_find_member(const struct workload *workload, const char *pod);
+const struct noted_state *states_at(const struct noted_states *states, int64_t at_us);
+const struct member_container *state_find_container(const struct noted_state *state, const char *name);
+const struct member_volume *state_find_volume(const struct noted_state *state, const char *claim);
 /* The workload's first state in this time in which it did not want the pod, or was a new object. */
-const struct member_state *workload_find_absence(const struct workload *workload, const char *pod,
-                                            int64_t since_us, int64_t until_us);
-/* How much of this time the workload had no Ready pod, or MODEL_UNKNOWN. */
-int64_t workload_none_ready_us(const struct workload *workload, int64_t since_us, int64_t until_us);
+const struct noted_state *workload_find_absence(const struct workload *workload, const char *pod,
+                                                int64_t since_us, int64_t until_us);
+/* See model_outage.has_members. */
+bool members_cover(const struct members *members, const struct model_outage *outage);
+/* The serving pods just after it began, or MODEL_UNKNOWN. A note that was written later has a later count. */
+int members_ready_after(const struct members *members, const struct model_outage *outage);
+/* The first that ends after this time, or is open. It can begin later. */
+struct member_down *member_down_from(const struct noted_states *member, int64_t at_us);
+const struct ready_level *levels_from(const struct ready_levels *levels, int64_t at_us);
 
-/* Oldest first. */
-void states_sort(const struct member_state **list, size_t count);
-
-/* Replicas exist so that this does not happen. */
-static inline bool standstill_is_full_outage(const struct standstill *standstill)
+static inline const struct ready_level *levels_next(const struct ready_levels *levels,
+                                                    const struct ready_level *level)
 {
-    return standstill->replicas >= 2 && standstill->until_us - standstill->since_us >= 30 * US_PER_S;
+    return level + 1 < levels->items + levels->count ? level + 1 : NULL;
 }
 
-static inline const struct member_state *state_next(const struct member_state *state)
+/* Replicas exist so that this does not happen. */
+static inline bool workload_down_is_long(const struct workload_down *down)
+{
+    return down->replicas >= 2 && down->until_us - down->since_us >= MEMBERS_DOWN_US;
+}
+
+static inline int64_t member_ordinal(const char *pod)
+{
+    const char *dash = strrchr(pod, '-');
+    return dash ? strtoll(dash + 1, NULL, 10) : 0;
+}
+
+static inline const struct noted_state *state_next(const struct noted_state *state)
 {
     return state->is_open ? NULL : state + 1;
 }
 
 /* The pod was there before this state, unrecorded or with another controller. */
-static inline bool state_has_older_pod(const struct member_state *state)
+static inline bool state_has_older_pod(const struct noted_state *state)
 {
     return state->previous ? state->previous->is_released
-                             : state->is_found || state->is_repeated || state->is_ready;
+                           : state->is_found || state->is_repeated || state->is_ready;
 }
 
 /* Of the first container. */
-static inline const char *state_image(const struct member_state *state)
+static inline const char *state_image(const struct noted_state *state)
 {
     return state->container_count > 0 ? state->containers->image : "an unknown image";
 }
 
-static inline bool state_is_deleted(const struct member_state *state)
+static inline bool state_is_deleted(const struct noted_state *state)
 {
     return !state->uid || state->is_terminating;
 }
 
 /* For a pod's first state on a node. Its brief states have no note, but the kubelet dates its readiness. */
-static inline int64_t state_placed_us(const struct member_state *state)
+static inline int64_t state_placed_us(const struct noted_state *state)
 {
     int64_t earliest_us = MAX(state->created_us, state->previous ? state->previous->since_us : 0);
     int64_t reported_us = state->ready_us + US_PER_S - 1;
-    return state->ready_us && reported_us > earliest_us ? MIN(reported_us, state->since_us)
-                                                          : state->since_us;
+    return state->ready_us && reported_us > earliest_us ? MIN(reported_us, state->since_us) : state->since_us;
 }
 
 /* The same pod with the same template. */
-static inline bool state_runs_same(const struct member_state *a, const struct member_state *b)
+static inline bool state_runs_same(const struct noted_state *a, const struct noted_state *b)
 {
     return str_equal(a->uid, b->uid) && str_equal(a->revision, b->revision) &&
            str_equal(state_image(a), state_image(b));

@@ -18,7 +18,7 @@ static int count_of(const cJSON *object, const char *key)
     return count < 0 ? 0 : (int)MIN(count, COUNT_MAX);
 }
 
-static void read_containers(struct members *members, const cJSON *list, struct member_state *state)
+static void read_containers(struct members *members, const cJSON *list, struct noted_state *state)
 {
     if (!list || !list->child)
         return;
@@ -40,7 +40,7 @@ static void read_containers(struct members *members, const cJSON *list, struct m
     }
 }
 
-static void read_volumes(struct members *members, const cJSON *list, struct member_state *state)
+static void read_volumes(struct members *members, const cJSON *list, struct noted_state *state)
 {
     if (!list || !list->child)
         return;
@@ -56,7 +56,7 @@ static void read_volumes(struct members *members, const cJSON *list, struct memb
     }
 }
 
-static void read_state(struct members *members, const cJSON *detail, struct member_state *state)
+static void read_state(struct members *members, const cJSON *detail, struct noted_state *state)
 {
     const cJSON *folded = json_get(detail, MEMBER_FOLDED);
     state->since_us = json_int64_or(detail, MEMBER_SINCE_US, state->noted_us);
@@ -74,6 +74,10 @@ static void read_state(struct members *members, const cJSON *detail, struct memb
     state->is_released = json_bool_or(detail, MEMBER_RELEASED, false);
     state->folded_us = json_int64_or(folded, MEMBER_SINCE_US, 0);
     state->folded_states = count_of(folded, MEMBER_STATES);
+    state->folded_downs = count_of(folded, MEMBER_DOWNS);
+    state->folded_down_us = json_int64_or(folded, MEMBER_DOWN_US, MODEL_UNKNOWN);
+    state->folding_us = json_bool_or(detail, MEMBER_FOLDING, false) ? state->noted_us : 0;
+    state->is_gated = json_bool_or(detail, MEMBER_GATED, false);
     state->replicas = count_of(detail, HISTORY_REPLICAS);
     state->start = count_of(detail, MEMBER_START);
     state->scale_deletes = json_bool_or(detail, MEMBER_SCALE_DELETES, false);
@@ -82,7 +86,7 @@ static void read_state(struct members *members, const cJSON *detail, struct memb
     read_volumes(members, json_get(detail, MEMBER_VOLUMES), state);
 }
 
-static void add_warnings(struct members *members, const cJSON *detail, const struct member_state *note)
+static void add_warnings(struct members *members, const cJSON *detail, const struct noted_state *note)
 {
     const cJSON *list = json_get(detail, MEMBER_WARNINGS);
     for (const cJSON *item = list ? list->child : NULL; item; item = item->next) {
@@ -115,12 +119,12 @@ void members_add(struct members *members, const struct audit_journal *journal,
     CLEANUP_JSON cJSON *detail = record_detail(entry);
     if (!entry->namespace || !entry->name || !strchr(json_str(detail, HISTORY_OWNER) ?: "", '/'))
         return;
-    struct member_state state = {.namespace = arena_copy_text(&members->arena, entry->namespace),
-                              .owner = keep(members, detail, HISTORY_OWNER),
-                              .pod = is_workload ? "" : arena_copy_text(&members->arena, entry->name),
-                              .journal = journal,
-                              .seq = entry->seq,
-                              .noted_us = entry->at_us};
+    struct noted_state state = {.namespace = arena_copy_text(&members->arena, entry->namespace),
+                                .owner = keep(members, detail, HISTORY_OWNER),
+                                .pod = is_workload ? "" : arena_copy_text(&members->arena, entry->name),
+                                .journal = journal,
+                                .seq = entry->seq,
+                                .noted_us = entry->at_us};
     if (has_warnings)
         add_warnings(members, detail, &state);
     else

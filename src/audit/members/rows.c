@@ -28,7 +28,7 @@ static const struct sheet_column columns[] = {
 };
 const struct audit_sheet audit_member_sheet = {columns, ARRAY_SIZE(columns)};
 
-char *state_images_text(const struct member_state *state)
+char *state_images_text(const struct noted_state *state)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
     for (size_t i = 0; i < state->container_count; i++)
@@ -36,7 +36,7 @@ char *state_images_text(const struct member_state *state)
     return buf_take(&text);
 }
 
-char *state_volumes_text(const struct member_state *state)
+char *state_volumes_text(const struct noted_state *state)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
     for (size_t i = 0; i < state->volume_count; i++) {
@@ -47,7 +47,7 @@ char *state_volumes_text(const struct member_state *state)
     return buf_take(&text);
 }
 
-int64_t state_total_restarts(const struct member_state *state)
+int64_t state_total_restarts(const struct noted_state *state)
 {
     int64_t sum = 0;
     for (size_t i = 0; i < state->container_count; i++)
@@ -55,7 +55,7 @@ int64_t state_total_restarts(const struct member_state *state)
     return sum;
 }
 
-static const char *state_of(const struct member_state *state)
+static const char *state_of(const struct noted_state *state)
 {
     if (!state->uid)
         return state->is_released ? "released" : "absent";
@@ -64,7 +64,7 @@ static const char *state_of(const struct member_state *state)
     return state->is_ready ? "ready" : "not-ready";
 }
 
-static bool print_row(const struct member_state *state, struct sheet *sheet)
+static bool print_row(const struct noted_state *state, struct sheet *sheet)
 {
     static const struct member_container none = {.exit_code = MODEL_UNKNOWN, .finished_us = -1};
     const struct member_container *last = &none;
@@ -102,25 +102,32 @@ static bool print_row(const struct member_state *state, struct sheet *sheet)
     return sheet_row(sheet, cells);
 }
 
-static bool is_selected(const struct member_state *state, const struct audit_filter *filter)
+static bool is_selected(const struct noted_state *state, const struct audit_filter *filter)
 {
     bool has_ended = state->is_open && !state->uid && state->volume_count == 0;
     return model_filter_covers(filter, state->owner, "Pod", state->pod) &&
            record_overlaps(filter, state->since_us, has_ended ? state->since_us : state->until_us);
 }
 
+static int by_start(const void *a, const void *b)
+{
+    const struct noted_state *left = *(const struct noted_state *const *)a,
+                             *right = *(const struct noted_state *const *)b;
+    return COMPARE(left->since_us, right->since_us) ?: COMPARE(left, right);
+}
+
 size_t members_print(const struct members *members, const struct audit_filter *filter, struct sheet *sheet)
 {
-    CLEANUP_FREE const struct member_state **rows =
-        xcalloc(members->all.count + 1, sizeof(const struct member_state *));
+    CLEANUP_FREE const struct noted_state **rows =
+        xcalloc(members->all.count + 1, sizeof(const struct noted_state *));
     size_t count = 0;
     for (size_t i = 0; i < members->workload_count; i++)
         for (size_t k = 0; k < members->workloads[i].member_count; k++)
-            for (const struct member_state *row = members->workloads[i].members[k].items; row;
+            for (const struct noted_state *row = members->workloads[i].members[k].items; row;
                  row = state_next(row))
                 if (is_selected(row, filter))
                     rows[count++] = row;
-    states_sort(rows, count);
+    qsort(rows, count, sizeof(const struct noted_state *), by_start);
     for (size_t i = 0; i < count; i++)
         if (!print_row(rows[i], sheet) || (int64_t)i + 1 == filter->limit)
             break;

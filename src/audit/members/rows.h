@@ -12,7 +12,7 @@ extern const struct audit_sheet audit_member_sheet;
 size_t members_print(const struct members *members, const struct audit_filter *filter, struct sheet *sheet);
 
 /* "db:2, exporter:1", and "data-db-0=pv-1 (1Gi)". The caller frees them. */
-char *state_images_text(const struct member_state *state);
-char *state_volumes_text(const struct member_state *state);
+char *state_images_text(const struct noted_state *state);
+char *state_volumes_text(const struct noted_state *state);
 /* Of all its containers. */
-int64_t state_total_restarts(const struct member_state *state);
+int64_t state_total_restarts(const struct noted_state *state);

@@ -4,7 +4,7 @@
  * there is one, and else the controller's time. */
 #include "audit/members/members.h"
 
-static int64_t newest_timestamp_us(const struct member_state *note)
+static int64_t newest_timestamp_us(const struct noted_state *note)
 {
     int64_t newest_us = MAX(note->created_us, note->deleted_us);
     newest_us = MAX(newest_us, note->ready_us);
@@ -15,7 +15,7 @@ static int64_t newest_timestamp_us(const struct member_state *note)
 
 /* If the controller's clock was set back, its earlier notes lie in the future. But the new time may be the
  * wrong one, so it does not count if it precedes a timestamp from Kubernetes. */
-static void follow_clock_back(struct member_state *notes, size_t count)
+static void follow_clock_back(struct noted_state *notes, size_t count)
 {
     CLEANUP_FREE int64_t *proven_us = xcalloc(count, sizeof *proven_us);
     for (size_t i = 0; i < count; i++)
@@ -29,7 +29,7 @@ static void follow_clock_back(struct member_state *notes, size_t count)
     }
 }
 
-void members_correct_times(struct member_state *notes, size_t count)
+void members_correct_times(struct noted_state *notes, size_t count)
 {
     follow_clock_back(notes, count);
     /* With a clock that is ahead, a new pod's timestamp can precede the old pod's absence. */
@@ -39,7 +39,7 @@ void members_correct_times(struct member_state *notes, size_t count)
             latest_us = notes[i].since_us = MAX(notes[i].since_us, latest_us);
 }
 
-int64_t members_date_found(const struct member_state *before, const struct member_state *notes, size_t count)
+int64_t members_date_found(const struct noted_state *before, const struct noted_state *notes, size_t count)
 {
     if (notes->since_us > before->since_us || notes->is_ready != before->is_ready ||
         newest_timestamp_us(notes) > newest_timestamp_us(before))

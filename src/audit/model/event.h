@@ -92,7 +92,7 @@ struct event {
     struct model_part operation;          /* the first part; id 0: none */
     const struct audit_journal *journal;  /* that recorded it, where another journal can repeat it */
     struct model_part request;            /* of an edit: neosetctl's record of the same edit, if any */
-    const struct member_state *state;        /* the state of a member that shows it, or NULL */
+    const struct noted_state *state;      /* the state of a member that shows it, or NULL */
     const struct member_warning *warning; /* or the Warning Event that it is */
     const struct workload_time *incident; /* see incidents_find() */
     int count;                            /* of the exits that it stands for */

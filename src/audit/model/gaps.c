@@ -9,6 +9,11 @@
 
 #include <inttypes.h>
 
+/* A process that has no newer proof of a working watch hangs, or is cut off. */
+#define SILENT_US (300 * US_PER_S)
+/* A shorter gap is an ordinary restart, whose changes the pods still show. */
+#define BRIEF_US (15 * US_PER_S)
+
 struct term {
     const struct audit_journal *journal;
     int64_t epoch, seq;
@@ -59,12 +64,27 @@ static bool report_pruned(void *context, const struct journal_entry *oldest)
     return add_term(search, oldest);
 }
 
+static void report_unrecorded(const struct search *search, struct model_gap gap, const char *why)
+{
+    char since[40], until[40] = "now";
+    sheet_format_time(&search->audit->look, gap.since_us, since);
+    if (gap.until_us)
+        sheet_format_time(&search->audit->look, gap.until_us, until);
+    CLEANUP_FREE char *text =
+        xasprintf("%ss were not recorded between %s and %s, because the %s %s", gap.kind ?: "Workload", since,
+                  until, str_equal(gap.kind, "StatefulSet") ? "recorder" : "controller", why);
+    gap.text = text;
+    gap.is_unwatched = true;
+    if (record_overlaps(&search->range, gap.since_us, gap.until_us))
+        search->each(search->context, &gap);
+}
+
 /* The notes come newest first, so a gap's end is read before its start. */
 static bool report_unwatched(void *context, const struct journal_entry *note)
 {
     struct search *search = context;
     CLEANUP_JSON cJSON *detail = record_detail(note);
-    struct model_gap gap = {.is_unwatched = true,
+    struct model_gap gap = {.kind = json_get(detail, HISTORY_GAP_KIND) ? "NeoSet" : "StatefulSet",
                             .since_us = json_int64_or(detail, HISTORY_SINCE_US, note->at_us),
                             .until_us = json_int64_or(detail, HISTORY_UNTIL_US, 0)};
     if (gap.since_us == search->unwatched_us)
@@ -73,18 +93,10 @@ static bool report_unwatched(void *context, const struct journal_entry *note)
     for (size_t i = 0; !gap.until_us && i < search->count; i++)
         if (search->terms[i].begun_us > note->at_us && search->terms[i].journal->records_statefulsets)
             gap.until_us = search->terms[i].begun_us;
-    char since[40], until[40] = "now";
-    sheet_format_time(&search->audit->look, gap.since_us, since);
-    if (gap.until_us)
-        sheet_format_time(&search->audit->look, gap.until_us, until);
-    CLEANUP_FREE char *text =
-        xasprintf("StatefulSets were not recorded between %s and %s, because the recorder %s", since, until,
-                  str_equal(json_str(detail, HISTORY_REASON), HISTORY_REASON_SUSPENDED)
-                      ? "was suspended"
-                      : "could not watch the API server");
-    gap.text = text;
-    if (record_overlaps(&search->range, gap.since_us, gap.until_us))
-        search->each(search->context, &gap);
+    report_unrecorded(search, gap,
+                      str_equal(json_str(detail, HISTORY_REASON), HISTORY_REASON_SUSPENDED)
+                          ? "was suspended"
+                          : "could not watch the API server");
     return true;
 }
 
@@ -96,7 +108,8 @@ static int find_unwatched(struct search *search, struct error **err)
                                                .newest_first = true};
     int r = 0;
     for (size_t i = 0; r == 0 && i < search->audit->count; i++)
-        if (search->audit->journals[i].records_statefulsets)
+        if ((search->audit->journals[i].records_statefulsets || search->audit->journals[i].coverage) &&
+            audit_reads(search->audit, &search->audit->journals[i]))
             r = journal_read_entries(search->audit->journals[i].reader, &notes, report_unwatched, search,
                                      err);
     return r;
@@ -171,6 +184,51 @@ static int report_current(const struct search *search, struct error **err)
     return r == 0 && is_standby ? report_missing(search, last, NULL, err) : r;
 }
 
+/* When the last process that recorded this kind of workload stopped or fell silent, or 0. */
+static int64_t find_end_us(const struct search *search, const char *kind)
+{
+    int64_t last_us = 0;
+    for (size_t i = 0; i < search->count; i++) {
+        const struct audit_journal *journal = search->terms[i].journal;
+        if (journal->is_neosetctl ||
+            (str_equal(kind, "NeoSet") ? search->terms[i].election != 0 : !journal->records_statefulsets))
+            continue;
+        last_us = MAX(last_us, MAX(journal->meta->head_at_us, journal->watched_us));
+        if (journal->meta->lives && (!journal->watched_us || search->audit->now_us - last_us < SILENT_US))
+            return 0;
+    }
+    return last_us;
+}
+
+static int report_stops(const struct search *search, struct error **err)
+{
+    struct restarts restarts;
+    int r = restarts_read(search->audit, &search->range, &restarts, err);
+    for (size_t i = 0; i < restarts.count; i++) {
+        const struct restart *restart = &restarts.items[i];
+        if (!restart->skips_leader)
+            report_unrecorded(search,
+                              (struct model_gap){.since_us = restart->since_us,
+                                                 .until_us = restart->until_us,
+                                                 .is_stop = true,
+                                                 .kind = restart->is_of_recorder ? "StatefulSet" : NULL},
+                              "was not running or not leading");
+    }
+    restarts_done(&restarts);
+    struct model_gap ends[] = {{.kind = "NeoSet"}, {.kind = "StatefulSet"}};
+    for (size_t i = 0; i < ARRAY_SIZE(ends); i++)
+        ends[i].since_us = find_end_us(search, ends[i].kind);
+    bool is_one = ends[0].since_us == ends[1].since_us;
+    for (size_t i = is_one; i < ARRAY_SIZE(ends); i++)
+        if (ends[i].since_us)
+            report_unrecorded(search,
+                              (struct model_gap){.since_us = ends[i].since_us,
+                                                 .is_stop = true,
+                                                 .kind = is_one ? NULL : ends[i].kind},
+                              "has stopped, or this journal is a copy");
+    return r;
+}
+
 static int compare_terms(const void *a, const void *b)
 {
     return COMPARE(((const struct term *)a)->begun_us, ((const struct term *)b)->begun_us);
@@ -198,7 +256,7 @@ int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, mode
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         search.journal = &audit->journals[i];
         struct journal_reader *reader = search.journal->reader;
-        if (search.journal->is_implicit)
+        if (search.journal->is_implicit || !audit_reads(audit, search.journal))
             continue;
         if (search.journal->meta->pruned_seq > 0)
             r = journal_read_entries(reader, &(struct journal_entry_filter){.limit = 1}, report_pruned,
@@ -222,11 +280,55 @@ int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, mode
         r = report_current(&search, err);
     if (r == 0)
         r = find_unwatched(&search, err);
+    if (r == 0)
+        r = report_stops(&search, err);
     free(search.terms);
     return r;
 }
 
-void model_say_gap(void *audit, const struct model_gap *gap)
+struct remarks {
+    const struct audit *audit;
+    const char *kind;         /* the only one that was asked for, or NULL */
+    struct model_gap longest; /* of the times that were not recorded; an open one counts as that */
+    char *text;
+    size_t count;
+    int64_t first_us;
+};
+
+static void take_remark(void *context, const struct model_gap *gap)
 {
-    audit_say(audit, "%s", gap->text);
+    struct remarks *remarks = context;
+    int64_t length_us = (gap->until_us ?: remarks->audit->now_us) - gap->since_us;
+    if (!gap->is_unwatched)
+        audit_say(remarks->audit, "%s", gap->text);
+    if (!gap->is_unwatched || (gap->is_stop && gap->until_us && length_us < BRIEF_US) ||
+        (remarks->kind && !model_gap_concerns(gap, remarks->kind)))
+        return;
+    remarks->first_us = MIN(remarks->first_us, gap->since_us);
+    if (remarks->count++ == 0 || !gap->until_us ||
+        (remarks->longest.until_us && length_us > remarks->longest.until_us - remarks->longest.since_us)) {
+        remarks->longest = *gap;
+        str_replace(&remarks->text, gap->text);
+    }
+}
+
+int model_say_gaps(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    if (audit->look.format == SHEET_CALLBACK) /* SQL says it once for all its tables */
+        return 0;
+    struct remarks remarks = {audit, record_has_pods(filter->object) ? filter->object : NULL,
+                              .first_us = INT64_MAX};
+    int r = 0;
+    while (audit_next_cluster(audit, r))
+        r = model_each_gap(audit, filter->since_us, filter->until_us, take_remark, &remarks, err);
+    if (remarks.count > 1) {
+        char first[40];
+        sheet_format_time(&audit->look, remarks.first_us, first);
+        audit_say(audit, "%s. In all, %zu times are missing, from %s on; `export events` lists them",
+                  remarks.text, remarks.count, first);
+    } else if (remarks.text) {
+        audit_say(audit, "%s", remarks.text);
+    }
+    free(remarks.text);
+    return r;
 }

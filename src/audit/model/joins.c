@@ -255,6 +255,7 @@ static int link_replacement(struct joined_object *object, struct candidate *earl
 {
     const struct journal_operation_record *before = earlier->part.record, *after = later->part.record;
     if (earlier->is_continued || earlier->part.journal == later->part.journal ||
+        earlier->part.journal->cluster != later->part.journal->cluster ||
         !str_equal(before->kind, "rollout") || !str_equal(after->kind, "rollout"))
         return 0;
     int r = read_candidate(earlier, err);

@@ -4,6 +4,7 @@
 #include "audit/model/model.h"
 
 #include "audit/model/causes.h"
+#include "audit/model/findings.h"
 #include "audit/model/joins.h"
 #include "audit/model/notes.h"
 #include "audit/model/observed.h"
@@ -291,7 +292,7 @@ static void keep_own_failovers(struct model_operation *operation, const struct j
 }
 
 /* An outage that spans two operations counts towards the first. */
-static void sum_outages(struct model_operation *operation, const struct join *join)
+static void sum_outages(const struct audit *audit, struct model_operation *operation, const struct join *join)
 {
     struct model_notes *notes = &operation->notes;
     size_t kept = 0;
@@ -301,10 +302,14 @@ static void sum_outages(struct model_operation *operation, const struct join *jo
             continue;
         outage.operation = operation->parts[0];
         notes->outages[kept++] = outage;
-        operation->outage_us = MAX(operation->outage_us, 0) + (outage.up_us - outage.down_us);
-        operation->outage_bound |= outage.bound;
     }
     notes->outage_count = kept;
+    findings_correct_operation(audit, operation);
+    for (size_t i = 0; i < notes->outage_count; i++) {
+        operation->outage_us =
+            MAX(operation->outage_us, 0) + notes->outages[i].up_us - notes->outages[i].down_us;
+        operation->outage_bound |= notes->outages[i].bound;
+    }
     keep_own_failovers(operation, join);
     /* Up to 0.3, only the end of an outage tied it to its repair. */
     bool awaits_outage =
@@ -353,8 +358,21 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
     }
     if (r < 0)
         return r;
-    sum_outages(ret, join);
+    sum_outages(audit, ret, join);
     return trouble_find(audit, ret, err);
+}
+
+const char *model_verdict_text(const struct model_verdict *verdict)
+{
+    if (verdict->is_rolled_back)
+        return verdict->incident ? "incident-rolled-back" : "rolled-back";
+    return verdict->incident ? "incident" : verdict->has_served ? "served" : NULL;
+}
+
+bool model_is_installation(const struct model_operation *operation)
+{
+    return operation->observed.is_found && !*operation->record.come_from &&
+           json_int64_or(json_get(operation->detail, HISTORY_RELEASE), HISTORY_REVISION, 0) == 1;
 }
 
 int64_t model_edit_us(const struct model_operation *operation)
@@ -461,6 +479,7 @@ bool model_filter_covers(const struct audit_filter *filter, const char *owner, c
 bool model_matches(const struct audit_filter *filter, const struct model_operation *operation)
 {
     return record_has_outcome(&operation->record, filter->outcome) &&
+           !(filter->joins_halves && operation->is_first_half) &&
            (!filter->is_troubled || model_is_troubled(operation)) &&
            (contains(operation->actor, filter->actor) || contains(operation->user, filter->actor) ||
             contains(json_str(operation->detail, HISTORY_ACTOR), filter->actor)) &&
@@ -486,7 +505,8 @@ static void visit_join(struct search *search, struct join *join)
     int64_t until_us = filter->overlaps ? join->parts[join->count - 1].record->ended_us : begun_us;
     if (filter->overlaps && join->replaced_by)
         until_us = join_replaced_us(join);
-    if (search->is_stopped || !record_overlaps(filter, begun_us, until_us))
+    if (search->is_stopped || !audit_reads(search->joins.audit, join->parts->journal) ||
+        !record_overlaps(filter, begun_us, until_us))
         return;
     join->is_visited = true;
     struct model_operation operation;

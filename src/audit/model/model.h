@@ -32,10 +32,10 @@ struct model_part {
     int64_t id;
 };
 
-/* Now if the journal is in use, else the time of its newest entry. */
+/* Now if the journal is in use, else its last sign of life. */
 static inline int64_t model_known_until_us(const struct audit *audit, const struct audit_journal *journal)
 {
-    return journal->meta->lives ? audit->now_us : journal->meta->head_at_us;
+    return journal->meta->lives ? audit->now_us : MAX(journal->meta->head_at_us, journal->watched_us);
 }
 
 /* One run of a controller. */
@@ -74,6 +74,8 @@ struct model_outage {
     int64_t seq;
     int64_t noted_us;
     bool has_down_note;
+    bool has_members; /* their states cover this time, and so they judge it and count the Ready pods */
+    bool has_sign;    /* they have judged it to be bad */
 };
 
 /* A switchover is shorter, and clients that retry do not notice it. */
@@ -168,6 +170,15 @@ struct model_hold {
     int64_t since_us, until_us; /* INT64_MAX: it still waits */
 };
 
+/* What became of a rollout; see incidents/releases.h. */
+struct model_verdict {
+    const char *incident; /* the reason of the incident that began with it or soon after, or NULL */
+    bool has_served;
+    bool is_rolled_back, is_replaced; /* the next release was a rollback, or it was none */
+};
+/* The column `verdict`, or NULL. */
+const char *model_verdict_text(const struct model_verdict *verdict);
+
 struct model_operation {
     /* The id and start of the first part, the end and outcome of the last, and the steps of all. */
     struct journal_operation_record record;
@@ -183,11 +194,14 @@ struct model_operation {
     struct model_hold hold;
     bool is_troubled;
     bool has_hooks;
-    bool is_edit;      /* pause, resume, partition, undo, delete or edit */
-    bool is_unplanned; /* not an operation: see model_find_unplanned() */
-    bool is_recorded;  /* written by a version that records actors, troubles and outages */
-    bool is_undone;    /* a rollback superseded it */
-    bool is_undo;      /* a rollout to an earlier revision */
+    bool is_edit;       /* pause, resume, partition, undo, delete or edit */
+    bool is_unplanned;  /* not an operation: see model_find_unplanned() */
+    bool is_recorded;   /* written by a version that records actors, troubles and outages */
+    bool is_undone;     /* a rollback superseded it */
+    bool is_undo;       /* a rollout to an earlier revision */
+    bool is_retry;      /* that revision had never worked, so this is no rollback */
+    bool is_first_half; /* an undo before its rollout, or an orphan delete before its recreation */
+    struct model_verdict verdict;
     const char *actor, *user;
     struct model_part request;    /* neosetctl's operation that made the edit; its user is the actor */
     int64_t requested_us;         /* when that began, by the user's clock */
@@ -222,6 +236,12 @@ static inline bool model_has_part(const struct model_operation *operation, struc
             return true;
     return false;
 }
+static inline bool model_is_rollback(const struct model_operation *operation)
+{
+    return operation->is_undo && !operation->is_retry;
+}
+/* The first revision of a StatefulSet that is older than its record. */
+bool model_is_installation(const struct model_operation *operation);
 static inline bool model_is_pod_repair(const struct model_operation *operation)
 {
     return str_equal(operation->record.kind, "repair") && str_equal(operation->record.object, "NeoSet");
@@ -308,10 +328,17 @@ struct model_gap {
     int64_t since_us;             /* 0: from the beginning */
     int64_t until_us;             /* 0: until now */
     const char *text;             /* a sentence, without a full stop */
+    bool is_stop;                 /* with is_unwatched: no process was recording */
+    const char *kind;             /* the only kind of workload that it concerns, or NULL */
 };
+/* owner is a kind, or Kind/name. */
+static inline bool model_gap_concerns(const struct model_gap *gap, const char *owner)
+{
+    return !gap->kind || str_starts_with(owner, gap->kind);
+}
 typedef void model_gap_each(void *context, const struct model_gap *gap);
 /* The gaps that overlap the range; 0 leaves an end open. */
 int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, model_gap_each *each,
                    void *context, struct error **err);
-/* A model_gap_each that makes each gap a remark. */
-void model_say_gap(void *audit, const struct model_gap *gap);
+/* Makes remarks of the gaps in the filter's range, with one for all the times that were not recorded. */
+int model_say_gaps(struct audit *audit, const struct audit_filter *filter, struct error **err);

@@ -2,6 +2,7 @@
 #include "audit/model/notes.h"
 
 #include "audit/members/members.h"
+#include "audit/model/findings.h"
 #include "audit/model/joins.h"
 #include "audit/model/note_cache.h"
 #include "audit/model/notices.h"
@@ -201,6 +202,8 @@ static int read_notes(const struct audit *audit, struct journal_entry_filter *fi
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         reading.journal = &audit->journals[i];
+        if (!audit_reads(audit, reading.journal))
+            continue;
         r = (may_skip_operations || record_is_owner(filter->about_kind)
                  ? journal_read_owned
                  : journal_read_entries)(reading.journal->reader, filter, take_note, &reading, err);
@@ -218,7 +221,7 @@ int notes_compare_pods(const void *a, const void *b)
     if (order == 0)
         order = left->is_overlap - right->is_overlap;
     if (order == 0)
-        order = strcmp(left->pod, right->pod);
+        order = left->journal->cluster - right->journal->cluster ?: strcmp(left->pod, right->pod);
     return order != 0 ? order : strcmp(left->namespace, right->namespace);
 }
 
@@ -505,7 +508,8 @@ static int by_pod_and_time_indirectly(const void *a, const void *b)
 static struct model_outage *find_outage(struct model_outage *const *sorted, size_t count,
                                         const struct model_trouble *trouble)
 {
-    const struct model_outage key = {.pod = trouble->name, .namespace = trouble->namespace};
+    const struct model_outage key = {
+        .pod = trouble->name, .namespace = trouble->namespace, .journal = trouble->operation.journal};
     size_t low = 0, high = count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
@@ -560,6 +564,7 @@ static int select_outages(struct audit *audit, const struct audit_filter *filter
         if (!record_overlaps(filter, outages[i].down_us, outages[i].is_open ? 0 : outages[i].up_us))
             continue;
         r = name_first_part(audit->joins, &outages[i], err);
+        findings_correct_outage(audit, &outages[i]);
         outages[kept++] = outages[i];
     }
     *count = kept;
@@ -626,11 +631,12 @@ int model_read_members(struct audit *audit, const struct audit_filter *filter, s
                        struct members *ret_members, struct error **err)
 {
     int r = read_selected(audit, filter, ALL_NOTES, ret, ret_members, err);
+    int64_t until_us = filter->until_us ? filter->until_us + MODEL_SEARCH_US : 0;
+    if (r == 0 && ret_members)
+        r = model_each_gap(audit, MAX(filter->since_us - MODEL_SEARCH_US, 0), until_us, members_add_gap,
+                           ret_members, err);
     if (ret_members)
-        members_finish(ret_members, audit, filter->until_us ? filter->until_us + MODEL_SEARCH_US : 0);
-    for (size_t i = 0; ret_members && i < ret->outage_count; i++)
-        if (ret->outages[i].is_update && model_is_statefulset(ret->outages[i].owner))
-            members_mark_update(ret_members, &ret->outages[i]);
+        members_finish(ret_members, audit, until_us, ret);
     link_troubles(ret);
     size_t kept = 0;
     for (size_t i = 0; i < ret->trouble_count; i++) {

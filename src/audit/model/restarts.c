@@ -151,6 +151,8 @@ static int add_restart(const struct terms *terms, const struct term *previous, c
     restart.last_entry_us = restart.since_us;
     if (restart.bound != BOUND_EXACT && !skips_epoch && next->renewal_us < restart.until_us)
         restart.since_us = MAX(restart.since_us, next->renewal_us);
+    if (restart.bound != BOUND_EXACT && previous->run.watched_us < restart.until_us)
+        restart.since_us = MAX(restart.since_us, previous->run.watched_us);
     if (record_overlaps(terms->range, restart.since_us, restart.until_us))
         APPEND(terms->restarts->items, terms->restarts->count, restart);
     return r;
@@ -163,7 +165,8 @@ static const struct term *find_previous(const struct terms *terms, size_t index)
     uint64_t election = audit_election_of_term(next->journal, next->seq);
     for (size_t i = index; i-- > 0;) {
         const struct term *term = &terms->items[i];
-        if (audit_election_of_term(term->journal, term->seq) == election)
+        if (term->journal->cluster == next->journal->cluster &&
+            audit_election_of_term(term->journal, term->seq) == election)
             return term;
         if (term->journal == next->journal)
             return i + 1 == index ? term : NULL;
@@ -180,6 +183,8 @@ int restarts_read(const struct audit *audit, const struct audit_filter *range, s
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         terms.journal = &audit->journals[i];
+        if (!audit_reads(audit, terms.journal))
+            continue;
         terms.next = terms.count;
         r = journal_read_entries(terms.journal->reader, &epochs, keep_term, &terms, err);
         if (r == 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Whether a time was planned or bad, as far as its own record shows. incidents/judge.c adds what else
- * happened then. */
+ * Whether a time was planned or bad, as far as its own record shows. Where members were recorded,
+ * incidents/signs.c judges a pod's outage instead. */
 #pragma once
 
 #include "audit/model/event.h"

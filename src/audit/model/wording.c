@@ -61,6 +61,9 @@ const char *phrase_kind(const struct model_operation *operation)
 {
     const char *identity = json_str(operation->detail, HISTORY_IDENTITY);
     const struct journal_operation_record *record = &operation->record;
+    const char *recreation = json_str(operation->detail, HISTORY_RECREATION);
+    if (recreation)
+        return str_equal(recreation, "resize") ? "resize" : "adopt";
     /* Up to 0.8, an adoption began with a scale that changed nothing. */
     bool is_creation = str_equal(record->kind, "scale") && identity && str_ends_with(identity, "/1") &&
                        (str_equal(record->come_from, "0") || str_equal(record->come_from, record->go_to));
@@ -116,7 +119,7 @@ char *phrase_subject_of(const struct model_operation *operation, const char *rel
 {
     if (!release)
         return xstrdup(phrase_noun(operation));
-    return xasprintf("%s %s %s", phrase_noun(operation), operation->is_undo ? "to" : "of", release);
+    return xasprintf("%s %s %s", phrase_noun(operation), model_is_rollback(operation) ? "to" : "of", release);
 }
 
 char *phrase_subject(const struct model_operation *operation)
@@ -164,8 +167,8 @@ char *phrase_event(const struct model_operation *event)
     if (event->is_unplanned)
         return xasprintf(event->notes.outage_count ? "%s went down" : "%s had trouble", event->record.go_to);
     CLEANUP_FREE char *goal = phrase_goal(event);
-    return xasprintf("%s%s%s%s", phrase_kind(event), event->is_undo && !event->is_edit ? " (undo)" : "",
-                     *goal ? ": " : "", goal);
+    return xasprintf("%s%s%s%s", phrase_kind(event),
+                     model_is_rollback(event) && !event->is_edit ? " (undo)" : "", *goal ? ": " : "", goal);
 }
 
 /* "data=1Gi,logs=2Gi (remark)" of a StatefulSet, or "data 1Gi, logs 2Gi" of a NeoSet, as an object. */
@@ -201,14 +204,17 @@ static char *short_goal(const struct model_operation *operation)
     const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
     if (operation->observed.is_set && str_equal(record->kind, HISTORY_KIND_SETTINGS) &&
         cJSON_GetArraySize(fields) == 1)
-        return phrase_field(fields->child, NULL);
+        return !json_get(operation->detail, HISTORY_RECREATION)
+                   ? phrase_field(fields->child, NULL)
+                   : xasprintf("resize: %s → %s", text_or(json_str(fields->child, HISTORY_FROM), "unset"),
+                               text_or(json_str(fields->child, HISTORY_TO), "unset"));
     if (!str_equal(record->kind, "rollout"))
         return phrase_event(operation);
     CLEANUP_FREE char *goal =
         names_revisions(record)
             ? phrase_goal(operation)
             : short_image_change(text_or(record->come_from, record->go_to), record->go_to);
-    return xasprintf("%s%s", operation->is_undo ? "back: " : "", text_or(goal, record->kind));
+    return xasprintf("%s%s", model_is_rollback(operation) ? "back: " : "", text_or(goal, record->kind));
 }
 
 static int first_clause_length(const char *text)
@@ -229,6 +235,8 @@ char *phrase_short_change(const struct model_operation *operation)
         buf_addf(&text, " (%.*s)", (int)strcspn(operation->reason, " ,:;"), operation->reason);
     else if (operation->reason && resize_is_of_statefulset(&operation->record)) /* even if it completed */
         buf_addf(&text, " (%.*s)", first_clause_length(operation->reason), operation->reason);
+    else if (operation->verdict.incident)
+        buf_addf(&text, " (%s)", operation->verdict.incident);
     return buf_take(&text);
 }
 
@@ -276,7 +284,7 @@ static bool has_successors_reason(const struct model_outage *outage, const struc
     if (!members || !model_outage_has_trouble(outage) || kubelet_reason_is_disruption(outage->reason))
         return false;
     const struct workload *workload = members_find_workload(members, outage->namespace, outage->owner);
-    const struct member_state *state =
+    const struct noted_state *state =
         states_at(workload_find_member(workload, outage->pod), outage->down_us - US_PER_S);
     for (; state && state->is_ready && !state->is_open && state->until_us < outage->down_us + 2 * US_PER_S;
          state++)
@@ -336,7 +344,9 @@ const char *phrase_noun(const struct model_operation *operation)
                                            {"replace", "replacement"},
                                            {"hooks", "run of hooks"},
                                            {"secrets", "generation of Secrets"}};
-    const char *kind = operation->is_undo ? "rollback" : phrase_kind(operation);
+    const char *kind = model_is_rollback(operation) ? "rollback"
+                       : operation->is_retry        ? "rollout"
+                                                    : phrase_kind(operation);
     for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
         if (str_equal(kind, nouns[i][0]))
             return nouns[i][1];
@@ -383,15 +393,20 @@ char *phrase_action(const struct model_operation *operation)
                                            {HISTORY_KIND_RESUME, "resumed"}};
     const struct journal_operation_record *record = &operation->record;
     const char *kind = phrase_kind(operation);
+    if (json_get(operation->detail, HISTORY_RECREATION))
+        return xasprintf("recreated %s %s over its pods%s", record->object, record->name,
+                         str_equal(kind, "resize") ? ", to resize their volumes" : "");
     for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
         if (str_equal(kind, verbs[i][0]))
             return xasprintf("%s %s %s%s%s", verbs[i][1], record->object, record->name,
                              json_bool_or(operation->detail, HISTORY_ORPHANS, false) ? " and kept its pods"
                                                                                      : "",
                              operation->observed.lacks_start ? " (not observed, and possibly later)" : "");
+    if (model_is_installation(operation))
+        return xasprintf("created %s %s", record->object, record->name);
     bool is_undo = operation->is_undo || str_equal(kind, HISTORY_KIND_UNDO);
     if (is_undo || str_equal(kind, "rollout") || (operation->is_edit && find_image_change(operation)))
-        return release_action(operation, is_undo);
+        return release_action(operation, is_undo && !operation->is_retry);
     if (str_equal(kind, "scale"))
         return xasprintf("scaled %s from %s to %s", record->name, record->come_from, record->go_to);
     CLEANUP_FREE char *changes = phrase_changes(operation);

@@ -25,10 +25,11 @@ static int64_t before_response_us(const struct incident *incident)
 }
 
 /* Its first state as another pod or with another template, if that came before any response; or NULL. */
-static const struct member_state *find_successor(const struct incident *incident, const struct member_state *healthy)
+static const struct noted_state *find_successor(const struct incident *incident,
+                                                const struct noted_state *healthy)
 {
     int64_t until_us = before_response_us(incident);
-    for (const struct member_state *later = healthy; later && later->since_us <= until_us;
+    for (const struct noted_state *later = healthy; later && later->since_us <= until_us;
          later = state_next(later))
         if (later->node && !state_runs_same(healthy, later))
             return later;
@@ -45,7 +46,7 @@ static bool is_updated(const struct incident *incident)
 
 /* NULL if it was updated to its successor. */
 static const char *departure_text(const struct incident *incident, const struct moments *moments,
-                                  const struct member_state *down, const struct member_state *successor)
+                                  const struct noted_state *down, const struct noted_state *successor)
 {
     if (down->reason && str_starts_with(down->reason, "Evict"))
         return "it was evicted";
@@ -54,8 +55,7 @@ static const char *departure_text(const struct incident *incident, const struct 
     if (str_equal(down->reason, MEMBERS_PREEMPTED))
         return "the scheduler preempted it";
     for (size_t i = 0; i < moments->count; i++)
-        if (moments->items[i].event->type == EVENT_POD_TERMINATING &&
-            moments->items[i].event->state == down)
+        if (moments->items[i].event->type == EVENT_POD_TERMINATING && moments->items[i].event->state == down)
             return down->reason || down->is_found || model_is_statefulset(down->owner)
                        ? "it was deleted"
                        : "another client deleted it";
@@ -67,8 +67,8 @@ static const char *departure_text(const struct incident *incident, const struct 
     return state_is_deleted(down) ? "it was deleted" : "it stopped being Ready";
 }
 
-static void say_successor(struct document *document, const char *subject, const struct member_state *healthy,
-                          const struct member_state *successor)
+static void say_successor(struct document *document, const char *subject, const struct noted_state *healthy,
+                          const struct noted_state *successor)
 {
     if (str_equal(healthy->uid, successor->uid))
         document_text(document, "%s was updated in place to ", subject);
@@ -82,8 +82,8 @@ static void say_successor(struct document *document, const char *subject, const 
 }
 
 static void say_failures(struct document *document, const struct incident *incident,
-                         const struct moments *moments, const struct member_state *successor,
-                         const struct member_state *healthy)
+                         const struct moments *moments, const struct noted_state *successor,
+                         const struct noted_state *healthy)
 {
     bool has_told_pull = false;
     for (size_t i = 0, shown = 0; i < moments->count && shown < FAILURES_SHOWN; i++) {
@@ -122,10 +122,10 @@ static void say_failures(struct document *document, const struct incident *incid
 
 /* A release that served for a while can be innocent. */
 static void say_time_served(struct document *document, const struct incident *incident,
-                            const struct member_state *healthy)
+                            const struct noted_state *healthy)
 {
     int64_t since_us = incident->time.since_us;
-    for (const struct member_state *state =
+    for (const struct noted_state *state =
              states_at(workload_find_member(incident->workload, healthy->pod), since_us - SLACK_US);
          state && state > healthy && state->is_ready; state = state->previous)
         since_us = state->since_us;
@@ -138,10 +138,10 @@ static void say_first_sign(struct document *document, const struct review *revie
                            const struct incident *incident)
 {
     const struct sign *first = incident->signs;
-    const struct member_state *healthy = moments_last_healthy(incident);
+    const struct noted_state *healthy = moments_last_healthy(incident);
     if (!healthy) {
         document_text(document, "%.*s. ", fact_length(first->text), first->text);
-        const struct member_state *state =
+        const struct noted_state *state =
             states_at(workload_find_member(incident->workload, first->name), first->time.since_us);
         const char *version = incident->rollout && !incident->workload ? incident->rollout->version : NULL;
         if (version || (state && state->uid))
@@ -149,7 +149,7 @@ static void say_first_sign(struct document *document, const struct review *revie
         return;
     }
     struct moments moments = moments_find(review, incident, healthy->pod);
-    const struct member_state *successor = find_successor(incident, healthy);
+    const struct noted_state *successor = find_successor(incident, healthy);
     const char *departure = departure_text(incident, &moments, healthy + 1, successor);
     document_text(document, "%s ran %s on %s until ", healthy->pod, state_image(healthy),
                   text_or(healthy->node, "its node"));
@@ -175,10 +175,10 @@ static void say_other_pods(struct document *document, const struct incident *inc
     CLEANUP_JSON cJSON *down = json_new_array(), *moved = json_new_array();
     for (size_t i = 1; i < incident->sign_count; i++) {
         const struct sign *sign = &incident->signs[i];
-        bool is_down = sign != relapse && sign->is_bad && sign->outage && !sign->shortage &&
-                       !sign->outage->is_failover && !str_equal(sign->name, incident->signs->name);
-        if (longest && sign->is_bad && sign->outage && !sign->shortage &&
-            !sign->outage->is_failover && length_us(sign->outage) > length_us(longest))
+        bool is_down = sign != relapse && sign->is_bad && sign->outage && !sign->outage->is_failover &&
+                       !str_equal(sign->name, incident->signs->name);
+        if (longest && sign->is_bad && sign->outage && !sign->outage->is_failover &&
+            length_us(sign->outage) > length_us(longest))
             longest = sign->outage;
         cJSON *names = is_down ? down : str_equal(sign->reason, MEMBERS_VOLUME_LOST) ? moved : NULL;
         if (names && !json_has_str(names, sign->name))
@@ -239,7 +239,7 @@ static const struct action *find_last_edit(const struct incident *incident)
 struct recovery {
     int64_t at_us;
     const struct sign *relapse; /* NULL without a recovery */
-    const struct action *edit;     /* the incident's last edit, if it came before */
+    const struct action *edit;  /* the incident's last edit, if it came before */
 };
 
 /* The first after the last edit, or else the first between two outages. */
@@ -329,7 +329,20 @@ static void say_ending(struct document *document, const struct review *review,
     if (incident->time.since_us == incident->time.until_us)
         return;
     const struct model_outage *outage = incident->last->outage;
-    if (outage && outage->is_removed && !outage->is_overlap)
+    const struct member_down *down = incident->last->down;
+    const struct ready_level *level =
+        levels_from(incidents_levels(&review->incidents, &incident->time), incident->time.until_us);
+    if (incident->outlasts_signs || (down && down->until_us > incident->time.until_us + SLACK_US))
+        document_text(document, "%s",
+                      level && level->replicas == 0 ? "It did not recover: the workload was stopped"
+                                                    : "The workload served again");
+    else if (down)
+        document_text(document,
+                      down->is_removed  ? "It did not recover: %s was no longer desired"
+                      : down->is_outage ? "%s was Ready again"
+                                        : "%s became Ready",
+                      down->first->pod);
+    else if (outage && outage->is_removed && !outage->is_overlap)
         document_text(document, "It did not recover: %s was no longer desired",
                       outage->is_failover ? "a primary" : outage->pod);
     else if (outage && outage->is_failover && !outage->is_overlap && outage->to)

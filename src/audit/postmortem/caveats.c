@@ -31,6 +31,13 @@ static void say_journals(struct review *review)
         const struct journal_meta *meta = review->audit->journals[i].meta;
         if (review->audit->journals[i].is_implicit)
             continue;
+        if (!audit_reads(review->audit, &review->audit->journals[i])) {
+            say(review,
+                "The journal %s is of another cluster, and is left out. For its report, read it alone",
+                meta->path);
+            audit_say(review->audit, "%s", review->caveats[review->caveat_count - 1]);
+            continue;
+        }
         created_us = MIN(created_us, meta->created_us);
         is_live |= meta->lives;
         if (meta->notice)

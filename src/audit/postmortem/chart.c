@@ -62,7 +62,7 @@ void postmortem_charts(struct document *document, const struct review *review)
 void postmortem_incident_chart(struct document *document, const struct review *review,
                                const struct incident *incident)
 {
-    int64_t since_us = incident->time.since_us, until_us = moments_end_us(incident);
+    int64_t since_us = incident->time.since_us, until_us = incident->time.until_us;
     int64_t length_us = MAX(until_us - since_us, 10 * US_PER_S);
     const struct action *change = incident->change;
     if (change && !change->is_creation && since_us - change->time.since_us < 2 * length_us)

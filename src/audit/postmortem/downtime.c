@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The downtime of each NeoSet in a review, which includes new replicas that did not start. */
+ * The downtime of each workload in a review: its Ready levels during its outages, failed scales and
+ * incidents. */
 #include "audit/postmortem/review.h"
 
-#include "journal/history.h"
+struct counted_time {
+    struct workload_time time;
+    struct model_outage outage;
+};
 
-static int compare_owners(const void *a, const void *b)
+struct counted_times {
+    struct counted_time *items;
+    size_t count;
+};
+
+static int by_workload(const void *a, const void *b)
 {
-    const struct model_outage *left = a, *right = b;
-    return strcmp(left->namespace, right->namespace) ?: strcmp(left->owner ?: "", right->owner ?: "");
+    return workload_time_compare(&((const struct counted_time *)a)->time,
+                                 &((const struct counted_time *)b)->time);
 }
 
 static int worst_first(const void *a, const void *b)
@@ -17,67 +26,72 @@ static int worst_first(const void *a, const void *b)
     return downtime_compare(right, left) ?: strcmp(left->owner, right->owner);
 }
 
-/* Extends the shortage over the replicas that never started. Their waits outlast a scale that is replaced. */
-static void add_unstarted(const struct review *review, const struct model_operation *scale, int before,
-                          struct model_outage *shortage)
+static void add_time(const struct review *review, struct counted_times *times, struct model_outage outage)
 {
-    int started = 0, unstarted = 0;
-    for (size_t i = 0; i < review->activity_count; i++) {
-        const struct activity *activity = &review->activities[i];
-        const struct model_part *last = &scale->parts[scale->part_count - 1];
-        if (!activity->wait || activity->journal != last->journal || activity->begin->operation != last->id)
-            continue;
-        started += str_equal(activity->begin->action, "ready") && str_equal(activity->wait->outcome, "done");
-        if (!model_never_started(activity->wait))
-            continue;
-        unstarted++;
-        if (activity->end_us > shortage->up_us) {
-            shortage->up_us = activity->end_us;
-            shortage->bound = activity->bound;
-        }
-    }
-    if (unstarted > 0 && !shortage->reason)
-        shortage->reason = HISTORY_REASON_NOT_READY;
-    if (unstarted > 0 && before + started == 0 && scale->part_count == 1)
-        shortage->ready_down = 0;
+    outage.owner = outage.owner ?: "unknown";
+    if (outage.pod)
+        outage.has_members = members_cover(&review->incidents.members, &outage);
+    if (outage.pod || (review_overlaps(review, outage.down_us, outage.up_us) &&
+                       model_filter_covers(&review->scope, outage.owner, NULL, NULL)))
+        APPEND(times->items, times->count, (struct counted_time){outage_time(&outage), outage});
 }
 
-static void add_shortages(struct review *review, struct model_outage **list, size_t *count)
+static struct downtime sum_times(struct review *review, const struct counted_time *times, size_t count)
 {
-    for (size_t i = 0; i < review->operation_count; i++) {
-        const struct model_operation *scale = &review->operations[i];
-        struct model_outage shortage;
-        if (!downtime_find_shortage(review->audit, scale, &review->arena, &shortage))
+    const struct workload_time range = {times->time.namespace, times->time.owner, review->scope.since_us,
+                                        review->scope.until_us ?: INT64_MAX};
+    const struct ready_levels *levels = incidents_levels(&review->incidents, &range);
+    struct downtime sum = {range.namespace, range.owner, .reasons = ""}, whole = {0};
+    int64_t since_us = range.since_us, until_us = since_us;
+    for (size_t i = 0; i < count; i++) {
+        downtime_add_outage(&sum, &times[i].outage, &range, &review->arena);
+        if (times[i].outage.is_failover)
             continue;
-        add_unstarted(review, scale, (int)strtol(scale->record.come_from, NULL, 10), &shortage);
-        APPEND(*list, *count, shortage);
+        if (times[i].time.since_us > until_us) {
+            downtime_add_time(&sum, levels, since_us, until_us);
+            since_us = times[i].time.since_us;
+        }
+        until_us = MAX(until_us, MIN(times[i].time.until_us, range.until_us));
     }
-    for (size_t i = 0; i < review->incidents.sign_count; i++) {
-        const struct model_outage *shortage = review->incidents.signs[i].shortage;
-        if (shortage && str_equal(shortage->reason, MEMBERS_WORKLOAD_DELETED) &&
-            review_overlaps(review, shortage->down_us, shortage->up_us) &&
-            model_filter_covers(&review->scope, shortage->owner, NULL, NULL))
-            APPEND(*list, *count, *shortage);
-    }
+    downtime_add_time(&sum, levels, since_us, until_us);
+    /* A gap at any other time can hide a whole outage. */
+    downtime_add_time(&whole, levels, range.since_us, range.until_us);
+    sum.bound |= whole.bound & BOUND_AT_LEAST;
+    return sum;
 }
 
 void review_sum_downtime(struct review *review)
 {
-    const struct model_notes *notes = &review->notes;
-    CLEANUP_FREE struct model_outage *all = NULL;
-    size_t count = 0;
-    add_shortages(review, &all, &count);
-    for (size_t i = 0; i < notes->outage_count; i++)
-        APPEND(all, count, notes->outages[i]);
-    for (size_t i = 0; i < notes->failover_count; i++)
-        APPEND(all, count, notes->failovers[i]);
-    SORT(all, count, compare_owners);
-    for (size_t first = 0, end = 0; first < count; first = end) {
-        while (end < count && compare_owners(&all[first], &all[end]) == 0)
+    const struct incidents *incidents = &review->incidents;
+    struct counted_times times = {0};
+    /* The scale of a StatefulSet with standbys never completes. */
+    for (size_t i = 0; i < incidents->failed_scale_count; i++)
+        if (!model_is_statefulset(incidents->failed_scales[i].owner))
+            add_time(review, &times, incidents->failed_scales[i]);
+    for (size_t i = 0; i < incidents->count; i++) {
+        const struct incident *incident = &incidents->items[i];
+        const struct sign *first = incident->signs;
+        if (incident->workload && incident->impact.owner)
+            add_time(review, &times,
+                     (struct model_outage){.namespace = incident->time.namespace,
+                                           .owner = incident->time.owner,
+                                           .down_us = incident->time.since_us,
+                                           .up_us = incident->time.until_us,
+                                           .reason = incident->impact.outage_count == 0 && !first->outage
+                                                         ? first->reason
+                                                         : NULL});
+    }
+    for (size_t i = 0; i < review->notes.outage_count; i++)
+        add_time(review, &times, review->notes.outages[i]);
+    for (size_t i = 0; i < review->notes.failover_count; i++)
+        add_time(review, &times, review->notes.failovers[i]);
+    SORT(times.items, times.count, by_workload);
+    for (size_t first = 0, end = 0; first < times.count; first = end) {
+        while (end < times.count && workload_compare(&times.items[first].time, &times.items[end].time) == 0)
             end++;
         APPEND(review->downtimes, review->downtime_count,
-               downtime_sum(&all[first], end - first, &review->incidents.members, &review->scope,
-                            &review->arena));
+               sum_times(review, &times.items[first], end - first));
     }
     SORT(review->downtimes, review->downtime_count, worst_first);
+    free(times.items);
 }

@@ -30,13 +30,12 @@ static size_t find_harms(const struct review *review, const struct incident *inc
 {
     const struct downtime *impact = &incident->impact;
     bool lacks_outages = review->lacks_outages && !incident->workload;
-    for (size_t i = 0; i < review->gap_count; i++)
+    for (size_t i = 0; !incident->workload && i < review->gap_count; i++)
         lacks_outages |= touches(&review->gaps[i], &incident->time);
     enum model_bound bound =
         impact->bound | (incident->bound & BOUND_AT_LEAST) | (lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
     bool is_stalled = false;
-    for (const struct sign *each = incident->signs; each < incident->signs + incident->sign_count;
-         each++)
+    for (const struct sign *each = incident->signs; each < incident->signs + incident->sign_count; each++)
         is_stalled |= each->is_stall && each->time.since_us - incident->time.since_us < US_PER_S &&
                       incident->time.until_us - each->time.until_us < US_PER_S;
     const struct harm all[HARM_KINDS] = {
@@ -98,7 +97,8 @@ static void add_harms(struct document *document, const struct review *review, co
             document_text(document, " · %s from start to end", lasted.text);
     }
     const struct downtime *impact = &incident->impact;
-    if (impact->replicas > 0 && impact->none_ready_us == 0)
+    if (impact->replicas > 0 && impact->none_ready_us == 0 && !(impact->bound & BOUND_AT_MOST) &&
+        (!incident->has_end || impact->bound == BOUND_EXACT))
         document_text(document, " · %d of %d pods Ready at worst", impact->fewest_ready, impact->replicas);
     bool is_watched =
         incident->workload || (!review->lacks_outages && str_starts_with(incident->time.owner, "NeoSet/"));
@@ -111,10 +111,10 @@ static void add_harms(struct document *document, const struct review *review, co
 static void add_kept_volumes(struct document *document, const struct incident *incident)
 {
     size_t kept = 0, grown = 0;
-    int64_t until_us = moments_end_us(incident);
+    int64_t until_us = incident->time.until_us;
     for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++) {
-        const struct member_states *member = &incident->workload->members[i];
-        const struct member_state *before = states_at(member, incident->time.since_us - 1);
+        const struct noted_states *member = &incident->workload->members[i];
+        const struct noted_state *before = states_at(member, incident->time.since_us - 1);
         for (size_t k = 0; before && k < before->volume_count; k++) {
             const struct member_volume *old = &before->volumes[k];
             const struct member_volume *now = state_find_volume(states_at(member, until_us), old->claim);

@@ -93,14 +93,15 @@ static void place_outages(struct layout *layout, const struct review *review)
                             outage->up_us, "not Ready", NULL};
         if (mark.kind == MARK_DOWN && !incidents_is_bad(&review->incidents, outage_time(outage)))
             mark.kind = MARK_PLANNED;
-        if (is_shown(layout, outage->namespace, outage->owner))
+        if (is_shown(layout, outage->namespace, outage->owner) &&
+            !(layout->lanes->incident && members_cover(&review->incidents.members, outage)))
             place(layout, object_key(review, "Pod", outage->namespace, outage->pod), mark, outage->bound);
     }
 }
 
 /* "16.4 on node-1". Each part stands only where it is news. */
-static const char *version_text(struct lanes *lanes, const struct member_state *state,
-                                const struct member_state *last)
+static const char *version_text(struct lanes *lanes, const struct noted_state *state,
+                                const struct noted_state *last)
 {
     CLEANUP_FREE char *version = short_versions(state_image(state));
     bool has_moved = !last || !str_equal(last->node, state->node);
@@ -113,12 +114,14 @@ static const char *version_text(struct lanes *lanes, const struct member_state *
     return arena_copy_text(&lanes->arena, text);
 }
 
-static void place_member(struct layout *layout, const struct review *review, const struct member_state *first)
+static void place_member(struct layout *layout, const struct review *review,
+                         const struct noted_states *member)
 {
+    const struct noted_state *first = member->items;
     struct lanes *lanes = layout->lanes;
     const struct lane_key key = object_key(review, "Pod", first->namespace, first->pod);
-    const struct member_state *named = NULL;
-    for (const struct member_state *state = first; state && state->since_us <= lanes->until_us;
+    const struct noted_state *named = NULL;
+    for (const struct noted_state *state = first; state && state->since_us <= lanes->until_us;
          state = state_next(state)) {
         if (state->until_us <= lanes->since_us)
             continue;
@@ -134,16 +137,19 @@ static void place_member(struct layout *layout, const struct review *review, con
                   BOUND_EXACT);
             named = state;
         }
-        /* A pod that starts, or whose workload is deleted, has no outage. */
-        for (size_t i = 0; !state->is_ready && i < lanes->incident->sign_count; i++) {
-            const struct model_outage *shortage = lanes->incident->signs[i].shortage;
-            if (shortage && state->since_us < shortage->up_us && state->until_us > shortage->down_us &&
-                (state->uid || state->since_us >= shortage->down_us))
-                place(layout, key,
-                      (struct mark){MARK_DOWN, MAX(state->since_us, shortage->down_us),
-                                    MIN(state->until_us, shortage->up_us), "not Ready", NULL},
-                      BOUND_EXACT);
-        }
+        int64_t folded_us = state->is_open || state[1].folded_downs == 0 ? 0 : state[1].folded_us;
+        if (folded_us)
+            place(layout, key, (struct mark){MARK_BOUND, folded_us, state->until_us, "Ready at times", NULL},
+                  BOUND_AT_MOST);
+    }
+    for (size_t i = 0; i < member->down_count; i++) {
+        const struct member_down *down = &member->downs[i];
+        enum mark_kind kind = down->bound != BOUND_EXACT ? MARK_BOUND
+                              : down->is_bad             ? MARK_DOWN
+                                                         : MARK_PLANNED;
+        if (down->is_bad || down->outage)
+            place(layout, key, (struct mark){kind, down->since_us, down->until_us, "not Ready", NULL},
+                  down->bound);
     }
 }
 
@@ -151,7 +157,7 @@ static void place_incident(struct layout *layout, const struct review *review,
                            const struct incident *incident)
 {
     for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++)
-        place_member(layout, review, incident->workload->members[i].items);
+        place_member(layout, review, &incident->workload->members[i]);
     const struct action *end = NULL;
     for (const struct action *action = moments_actions(review, incident, &end); action != end; action++) {
         CLEANUP_FREE char *version = action->version && !str_starts_with(action->version, "chart ")
@@ -176,7 +182,7 @@ static void place_incident(struct layout *layout, const struct review *review,
     for (size_t i = 0; !incident->impact.outage_count && i < incident->sign_count; i++) {
         const struct sign *sign = &incident->signs[i];
         const struct lane_key key = {LANE_OPERATIONS, "", text_or(sign->reason, "Problem"), ""};
-        if (sign->is_bad && !(sign->shortage && incident->workload))
+        if (sign->is_bad && !(sign->down || str_equal(sign->reason, MEMBERS_WORKLOAD_DELETED)))
             place(layout, key,
                   (struct mark){sign->time.since_us < sign->time.until_us ? MARK_PROBLEM : MARK_WARNING,
                                 sign->time.since_us, sign->time.until_us, sign->text, NULL},
@@ -365,13 +371,47 @@ static void merge_surplus(struct lanes *lanes)
     lanes->count = kept + 1;
 }
 
+/* Without members, nothing says whether the count changed in a gap. This adds the other parts of the level.
+ */
+static void add_observed(const struct members *members, struct ready_levels *levels, struct ready_level level)
+{
+    for (size_t i = 0; !level.own && i < members->gap_count && members->gaps[i].since_us < level.until_us;
+         i++) {
+        if (members->gaps[i].since_us >= level.since_us)
+            APPEND(levels->items, levels->count, level)->until_us = members->gaps[i].since_us;
+        level.since_us = MAX(level.since_us, members->gaps[i].until_us ?: INT64_MAX);
+    }
+    if (level.since_us <= level.until_us)
+        APPEND(levels->items, levels->count, level);
+}
+
+/* Of the incident's workload, or else of the review's. */
+static struct ready_levels find_known_levels(const struct review *review, const struct incident *incident)
+{
+    const struct audit_filter *scope = &review->scope;
+    CLEANUP_FREE char *owner = xasprintf("%s/%s", scope->object ?: "", scope->name ?: "");
+    const struct workload_time of = {.namespace = scope->namespace ?: "", .owner = owner};
+    const struct ready_levels *all = incidents_levels(&review->incidents, incident ? &incident->time : &of);
+    struct ready_levels known = {0};
+    for (size_t i = 0; i < all->count; i++) {
+        struct ready_level level = all->items[i];
+        if (!level.own) {
+            level.since_us = MAX(level.since_us, review->first_us);
+            level.until_us = MIN(level.until_us, review->last_us);
+        }
+        if (level.ready != MODEL_UNKNOWN && !level.is_estimate)
+            add_observed(&review->incidents.members, &known, level);
+    }
+    return known;
+}
+
 void lanes_make(const struct review *review, const struct incident *incident, int64_t since_us,
                 int64_t until_us, struct lanes *ret)
 {
     *ret = (struct lanes){.since_us = since_us,
                           .until_us = until_us,
                           .incident = incident,
-                          .ready = review_count_ready(review, incident)};
+                          .ready = find_known_levels(review, incident)};
     struct layout layout = {.lanes = ret};
     place_gaps(&layout, review);
     place_outages(&layout, review);

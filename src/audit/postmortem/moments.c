@@ -36,12 +36,12 @@ void add_names(struct buf *text, const cJSON *names)
         buf_addf(text, " and %d more", count - shown);
 }
 
-const struct member_state *moments_last_healthy(const struct incident *incident)
+const struct noted_state *moments_last_healthy(const struct incident *incident)
 {
     int64_t since_us = incident->time.since_us;
-    const struct member_state *state =
-        states_at(workload_find_member(incident->workload, incident->signs->name), since_us + SLACK_US);
-    const struct member_state *healthy = NULL;
+    const struct noted_states *member = workload_find_member(incident->workload, incident->signs->name);
+    const struct noted_state *state = states_at(member, since_us + SLACK_US);
+    const struct noted_state *healthy = NULL;
     for (; state && state->until_us >= since_us - SETTLED_US; state = state->previous) {
         if (!state->is_ready || state->is_open || state->until_us > since_us + SLACK_US ||
             (state[1].is_ready && state_runs_same(state, state + 1)))
@@ -49,25 +49,15 @@ const struct member_state *moments_last_healthy(const struct incident *incident)
         if (workload_find_absence(incident->workload, state->pod, state->until_us,
                                   MAX(since_us, state->until_us)))
             break;
-        bool has_failed = healthy && !healthy[1].reason && !state_is_deleted(healthy + 1);
+        /* Only a pod that failed by itself is told from before the update that it had just had. */
+        const struct member_down *down = healthy ? member_down_from(member, healthy->until_us) : NULL;
+        bool has_failed = down && !down->is_asked && !healthy[1].reason;
         if (has_failed && !str_equal(state->revision, healthy->revision))
             return state;
         if (!healthy || state->until_us >= since_us - SLACK_US)
             healthy = state;
     }
     return healthy;
-}
-
-int64_t moments_end_us(const struct incident *incident)
-{
-    int64_t until_us = incident->time.until_us;
-    for (size_t i = 0; incident->workload && i < incident->workload->standstill_count; i++) {
-        const struct standstill *standstill = &incident->workload->standstills[i];
-        if (standstill->has_recovered && standstill->since_us <= until_us + SLACK_US &&
-            standstill->until_us > until_us && standstill->until_us - until_us < MEMBERS_RETURN_US)
-            return standstill->until_us;
-    }
-    return until_us;
 }
 
 const struct action *moments_actions(const struct review *review, const struct incident *incident,
@@ -77,7 +67,7 @@ const struct action *moments_actions(const struct review *review, const struct i
     const struct action *first = *ret_end = incident->actions;
     if (!first)
         return NULL;
-    size_t end = incidents_first_action_after(all, incident->time, moments_end_us(incident));
+    size_t end = incidents_first_action_after(all, incident->time, incident->time.until_us);
     *ret_end =
         incident->next && incident->next == all->actions + end ? incident->next + 1 : all->actions + end;
     for (int count = 0; first > all->actions && count < EARLIER_CHANGES; count += !(--first)->is_repair)
@@ -87,9 +77,9 @@ const struct action *moments_actions(const struct review *review, const struct i
     return first;
 }
 
-static bool has_exited(const struct member_states *member, const struct workload_time *time)
+static bool has_exited(const struct noted_states *member, const struct workload_time *time)
 {
-    for (const struct member_state *state = states_at(member, time->until_us);
+    for (const struct noted_state *state = states_at(member, time->until_us);
          state && state->until_us > time->since_us; state = state->previous)
         for (size_t i = 0; i < state->container_count; i++)
             if (state->containers[i].failures > 0)
@@ -112,14 +102,14 @@ static bool explains(const struct incident *incident, const struct member_warnin
 
 static enum rank rank_of(const struct incident *incident, const struct event *event)
 {
-    const struct member_state *state =
+    const struct noted_state *state =
         states_at(workload_find_member(incident->workload, event->name), event->at_us + US_PER_S);
     switch (event->type) {
     case EVENT_POD_WARNING:
         return !event->warning || explains(incident, event->warning) ? RANK_FAILURE : RANK_NONE;
     case EVENT_POD_DOWN: /* a deletion has its own event */
         return state && (state_is_deleted(state) || (state->previous && state->since_us >= event->at_us &&
-                                                       state_is_deleted(state->previous)))
+                                                     state_is_deleted(state->previous)))
                    ? RANK_NONE
                    : RANK_STATE;
     case EVENT_TROUBLE: /* and so have an exit, an eviction and a preemption */
@@ -250,7 +240,7 @@ static bool is_still_deleted(const struct incident *incident, const struct event
 {
     if (event->type != EVENT_PVC_TERMINATING || event->at_us > incident->time.since_us)
         return false;
-    for (const struct member_state *state = event->state; state && state->since_us < incident->time.since_us;
+    for (const struct noted_state *state = event->state; state && state->since_us < incident->time.since_us;
          state = state_next(state)) {
         const struct member_volume *volume = state_find_volume(state, event->name);
         if (volume && volume->replaces)
@@ -264,8 +254,8 @@ static void add_events(struct moments *moments, const struct review *review, con
 {
     const struct workload_time *time = &incident->time;
     const struct events *events = &review->chronology.events;
-    int64_t until_us = moments_end_us(incident);
-    const struct member_state *healthy = moments_last_healthy(incident);
+    int64_t until_us = incident->time.until_us;
+    const struct noted_state *healthy = moments_last_healthy(incident);
     for (size_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         bool is_own = !event->owner ||
@@ -290,7 +280,7 @@ static void add_action(struct moments *moments, const struct incident *incident,
         action == incident->change || action == incident->rollout || action == incident_last_action(incident);
     if (!is_essential && moments->count >= MOMENTS_SHOWN)
         return;
-    const struct member_state *own =
+    const struct noted_state *own =
         incident->workload ? states_at(&incident->workload->own, action->time.since_us + US_PER_S) : NULL;
     const char *held = action->is_release && own && own->is_on_delete ? "; OnDelete held it back" : "";
     APPEND(moments->items, moments->count,

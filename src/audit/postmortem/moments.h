@@ -27,9 +27,7 @@ struct moments moments_find(const struct review *review, const struct incident *
 void moments_done(struct moments *moments);
 
 /* The first failing pod's last Ready state before the incident, or NULL. It has a next state. */
-const struct member_state *moments_last_healthy(const struct incident *incident);
-/* The incident's end, or the end of the scale to 0 or the start that followed it. */
-int64_t moments_end_us(const struct incident *incident);
+const struct noted_state *moments_last_healthy(const struct incident *incident);
 /* The changes to tell, from shortly before the incident. Returns the first, and sets the end. */
 const struct action *moments_actions(const struct review *review, const struct incident *incident,
                                      const struct action **ret_end);

@@ -50,6 +50,8 @@ const char *phrase_outcome(const struct review *review, const struct model_opera
         return "waiting";
     if (repair_left_down(operation))
         return "ended early";
+    if (operation->verdict.has_served && operation->verdict.incident && operation != review->focus)
+        return operation->verdict.is_rolled_back ? "completed, incident, undone" : "completed, incident";
     if (!str_equal(outcome, "superseded"))
         return outcome;
     return review_find_undo(review, operation) ? "undone" : "replaced";

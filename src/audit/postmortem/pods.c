@@ -10,18 +10,18 @@ enum { RUNS_SHOWN = 60 };
 
 /* The states of one pod with one template. */
 struct run {
-    const struct member_state *first, *last;
-    const struct member_state *ready; /* the first in which the template was Ready, or NULL */
-    const struct member_state *bound; /* the last before a deletion */
-    const struct member_state *grown; /* the last with an expansion, or NULL */
+    const struct noted_state *first, *last;
+    const struct noted_state *ready; /* the first in which the template was Ready, or NULL */
+    const struct noted_state *bound; /* the last before a deletion */
+    const struct noted_state *grown; /* the last with an expansion, or NULL */
     int64_t failures;
     int distance; /* from the worst incident; the nearest are shown */
 };
 
-static struct run read_run(const struct review *review, const struct member_state *first)
+static struct run read_run(const struct review *review, const struct noted_state *first)
 {
     struct run run = {.first = first, .last = first, .bound = first};
-    for (const struct member_state *state = first; state && state_runs_same(first, state);
+    for (const struct noted_state *state = first; state && state_runs_same(first, state);
          state = state_next(state)) {
         bool runs_old_image = false;
         for (size_t i = 0; i < state->container_count; i++) {
@@ -52,7 +52,7 @@ static int by_distance(const void *a, const void *b)
     return COMPARE(left->distance, right->distance) ?: COMPARE(right->failures, left->failures) ?: by_pod(b, a);
 }
 
-static void add_runs(const struct review *review, const struct member_state *state, struct run **runs,
+static void add_runs(const struct review *review, const struct noted_state *state, struct run **runs,
                      size_t *count)
 {
     while (state && model_filter_covers(&review->scope, state->owner, "Pod", state->pod)) {
@@ -63,20 +63,20 @@ static void add_runs(const struct review *review, const struct member_state *sta
     }
 }
 
-static bool is_just_created(const struct member_state *state)
+static bool is_just_created(const struct noted_state *state)
 {
     return llabs(state->since_us - state->created_us) < BRIEF_START_US &&
            !(state->previous && str_equal(state->previous->uid, state->uid));
 }
 
-static int64_t start_us(const struct member_state *state)
+static int64_t start_us(const struct noted_state *state)
 {
     return is_just_created(state) ? state->created_us : state->since_us;
 }
 
 static void add_row(struct document *document, const struct review *review, const struct run *run)
 {
-    const struct member_state *first = run->first, *last = run->last;
+    const struct noted_state *first = run->first, *last = run->last;
     CLEANUP_FREE char *pod = phrase_object(review, NULL, first->namespace, first->pod);
     CLEANUP_FREE char *images = state_images_text(last), *volumes = state_volumes_text(run->bound);
     bool is_older = state_has_older_pod(first);

@@ -1,6 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/postmortem/sections.h"
 
+/* A report covers one cluster: the first that has its subject. */
+static int read_first_cluster(struct audit *audit, const struct postmortem_request *request,
+                              struct review *ret, struct error **err)
+{
+    for (audit->cluster = 1; !request->operation && audit_cluster_name(audit, audit->cluster + 1);
+         audit->cluster++) {
+        int r = review_read(audit, request, ret, NULL);
+        if (r == 0)
+            return 0;
+        review_done(ret);
+        if (r != -ERROR_NOT_FOUND)
+            break;
+    }
+    return review_read(audit, request, ret, err);
+}
+
 int audit_postmortem(struct audit *audit, const struct postmortem_request *request, struct buf *out,
                      struct error **err)
 {
@@ -17,7 +33,7 @@ int audit_postmortem(struct audit *audit, const struct postmortem_request *reque
     for (size_t i = 0; r == 0 && i < audit->count; i++)
         r = journal_reader_hold(audit->journals[i].reader, err);
     if (r == 0)
-        r = review_read(audit, request, &review, err);
+        r = read_first_cluster(audit, request, &review, err);
     for (size_t i = 0; i < audit->count; i++)
         journal_reader_release(audit->journals[i].reader);
     if (r == 0 && request->csv_directory)
@@ -32,6 +48,7 @@ int audit_postmortem(struct audit *audit, const struct postmortem_request *reque
         document_end(&document);
     }
     review_done(&review);
+    audit->cluster = 0;
     if (r == 0 && out && out->overflowed)
         return error_set(err, ERROR_TOO_LARGE, "the report is too large: choose a shorter time range");
     return r;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/postmortem/review.h"
 
+#include "audit/model/findings.h"
 #include "audit/model/notices.h"
 #include "base/time_text.h"
 #include "journal/history.h"
@@ -54,6 +55,7 @@ static int read_asked(struct reading *reading, const char *text, struct error **
     int r = audit_find_operation(review->audit, text, &journal, &id, err);
     if (r < 0)
         return r;
+    review->audit->cluster = journal->cluster;
     struct model_operation operation = {0};
     r = model_read_operation(review->audit, (struct model_part){journal, id}, &operation, err);
     if (operation.is_unplanned)
@@ -162,7 +164,7 @@ static enum severity severity_class(const struct model_operation *event)
     if (model_is_pod_deletion(event) && event->record.ended_us)
         return SEVERITY_SECONDARY;
     if (model_is_troubled(event) && !is_routine_drain(event))
-        return event->is_undo ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
+        return model_is_rollback(event) ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
     if (is_removal(event))
         return SEVERITY_NOTABLE;
     if (event->is_edit || event->observed.is_found)
@@ -219,7 +221,8 @@ static bool is_same_object(const struct model_operation *a, const struct model_o
 const struct model_operation *review_find_undo(const struct review *review,
                                                const struct model_operation *rollout)
 {
-    if (!str_equal(rollout->record.kind, "rollout") || rollout->is_undo)
+    if (!str_equal(rollout->record.kind, "rollout") || model_is_rollback(rollout) ||
+        rollout->verdict.is_replaced)
         return NULL;
     if (rollout == review->focus && review->next_release.is_undo)
         return &review->next_release;
@@ -335,6 +338,25 @@ static int worst_first(const void *a, const void *b)
     return order ?: COMPARE(right->time.since_us, left->time.since_us);
 }
 
+/* The operations and notes were read before the incidents, which have judged them since. */
+static int apply_findings(struct review *review, struct error **err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < review->operation_count; i++) {
+        struct model_operation *operation = &review->operations[i], first = *operation;
+        if (!first.is_undo && !str_equal(first.record.kind, "rollout") && !model_is_pod_repair(&first))
+            continue;
+        r = model_read_operation(review->audit, first.parts[0], operation, err);
+        if (str_equal(review->scope.object, "Pod"))
+            keep_outages_of(&operation->notes, review->scope.name);
+        arena_merge(&review->arena, &first.notes.arena); /* the scope can point into it */
+        model_operation_done(&first);
+    }
+    for (size_t i = 0; i < review->notes.outage_count; i++)
+        findings_correct_outage(review->audit, &review->notes.outages[i]);
+    return r;
+}
+
 static int read_incidents(struct review *review, struct error **err)
 {
     struct audit_filter scope = review->scope;
@@ -406,7 +428,8 @@ static int check_known(const struct review *review, struct error **err)
                     0;
     int r = 0;
     for (size_t i = 0; r == 0 && !is_known && i < review->audit->count; i++)
-        if (!review->audit->journals[i].is_implicit)
+        if (!review->audit->journals[i].is_implicit &&
+            audit_reads(review->audit, &review->audit->journals[i]))
             r = journal_read_entries(review->audit->journals[i].reader, &any, note_found, &is_known, err);
     if (r < 0 || is_known)
         return r;
@@ -470,6 +493,8 @@ static int read_chronology(struct review *review, struct error **err)
 static void keep_gap(void *context, const struct model_gap *gap)
 {
     struct review *review = context;
+    if (gap->is_stop) /* the restarts and the caveats have those */
+        return;
     struct model_gap copy = *gap;
     copy.text = arena_copy_text(&review->arena, gap->text);
     APPEND(review->gaps, review->gap_count, copy);
@@ -512,7 +537,7 @@ int review_read(struct audit *audit, const struct postmortem_request *request, s
     *ret = (struct review){
         .audit = audit, .scope = request->filter, .is_about_operation = request->operation != NULL};
     for (size_t i = 0; i < audit->count; i++)
-        if (!audit->journals[i].is_implicit)
+        if (!audit->journals[i].is_implicit && audit_reads(audit, &audit->journals[i]))
             ret->known_until_us = MAX(ret->known_until_us, model_known_until_us(audit, &audit->journals[i]));
     struct reading reading = {.review = ret};
     int r = request->operation ? read_asked(&reading, request->operation, err) : 0;
@@ -531,6 +556,8 @@ int review_read(struct audit *audit, const struct postmortem_request *request, s
     ret->focus = review_find_operation(ret, reading.asked);
     if (r == 0)
         r = read_incidents(ret, err);
+    if (r == 0)
+        r = apply_findings(ret, err);
     if (r == 0)
         r = read_chronology(ret, err);
     if (r < 0)

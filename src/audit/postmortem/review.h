@@ -57,13 +57,6 @@ void review_find_caveats(struct review *review);
 int review_keep_one_cluster(struct review *review, struct model_part asked, const char *known,
                             struct error **err);
 
-struct ready_levels {
-    struct ready_level *items; /* oldest first; the caller frees them */
-    size_t count;
-};
-/* Of the incident's workload, or else of the review's. */
-struct ready_levels review_count_ready(const struct review *review, const struct incident *incident);
-
 /* It covers several objects. */
 static inline bool review_is_wide(const struct review *review)
 {

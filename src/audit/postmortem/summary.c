@@ -162,10 +162,10 @@ void answer_say_stops(struct answer *answer, const struct review *review)
     size_t shown = 0;
     for (size_t i = 0; i < members->workload_count; i++) {
         const struct workload *workload = &members->workloads[i];
-        for (size_t k = workload->standstill_count; k-- > 0;) {
-            const struct standstill *stop = &workload->standstills[k];
-            bool is_for_good = stop->kind == STANDSTILL_DELETED && !stop->wanted_us;
-            if ((stop->kind != STANDSTILL_SCALED && !is_for_good) ||
+        for (size_t k = workload->down_count; k-- > 0;) {
+            const struct workload_down *stop = &workload->downs[k];
+            bool is_for_good = stop->kind == WORKLOAD_DELETED && !stop->wanted_us;
+            if ((stop->kind != WORKLOAD_SCALED && !is_for_good) ||
                 !review_overlaps(review, stop->since_us, is_for_good ? stop->since_us : stop->until_us) ||
                 !model_filter_covers(&review->scope, workload->owner, NULL, NULL) || shown++ >= EVENTS_SHOWN)
                 continue;
@@ -389,7 +389,8 @@ static void say_outages(struct answer *answer, const struct review *review, cons
     unsigned bound = review->lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT;
     int64_t total_us = 0;
     size_t open = 0;
-    const struct model_outage *longest = &notes->outages[0], *lowest = NULL;
+    const struct model_outage *longest = &notes->outages[0];
+    struct downtime sum = {0};
     for (size_t i = 0; i < notes->outage_count; i++) {
         const struct model_outage *outage = &notes->outages[i];
         total_us += outage->up_us - outage->down_us;
@@ -397,9 +398,10 @@ static void say_outages(struct answer *answer, const struct review *review, cons
         open += outage->is_open;
         if (outage->up_us - outage->down_us > longest->up_us - longest->down_us)
             longest = outage;
-        if (outage->ready_down >= 0 && outage->replicas >= 0 &&
-            (!lowest || outage->ready_down < lowest->ready_down))
-            lowest = outage;
+        const struct workload_time time = outage_time(outage);
+        if (time.owner)
+            downtime_add_time(&sum, incidents_levels(&review->incidents, &time), time.since_us,
+                              time.until_us);
     }
     answer_say(answer, "%s in %s", phrase_duration(total_us, (enum model_bound)bound).text,
                phrase_count(notes->outage_count, "pod outage").text);
@@ -407,8 +409,8 @@ static void say_outages(struct answer *answer, const struct review *review, cons
                phrase_duration(longest->up_us - longest->down_us, longest->bound).text);
     if (open > 0)
         answer_say(answer, "No recovery recorded for %s", phrase_count(open, "outage").text);
-    if (lowest)
-        answer_say(answer, "Fewest Ready pods: %d of %d", lowest->ready_down, lowest->replicas);
+    if (sum.replicas > 0)
+        answer_say(answer, "Fewest Ready pods: %d of %d", sum.fewest_ready, sum.replicas);
 }
 
 static void say_failovers(struct answer *answer, const struct model_notes *notes)

@@ -121,7 +121,7 @@ static void add_operation(struct document *document, const struct review *review
     if (review_is_wide(review))
         object_cell(document, review, record->object, record->namespace, record->name);
     document_cell(document, "%s %s%s", phrase_kind(operation), phrase_id(review, operation->parts[0]).text,
-                  operation->is_undo && !operation->is_edit ? " (undo)" : "");
+                  model_is_rollback(operation) && !operation->is_edit ? " (undo)" : "");
     who_cell(document, operation->user, operation->actor, "not recorded");
     document_cell(document, "%s%s%s", change, operation->chart ? "; chart " : "",
                   text_or(operation->chart, ""));
@@ -134,7 +134,11 @@ static void add_operation(struct document *document, const struct review *review
     bool hides_trouble = model_is_troubled(operation) && audit_tone_of(outcome) != TONE_BAD;
     CLEANUP_FREE char *verdict =
         xasprintf("%s%s", phrase_outcome(review, operation), hides_trouble ? ", trouble" : "");
-    document_badge_cell(document, hides_trouble ? TONE_WARN : audit_tone_of(outcome), verdict);
+    document_badge_cell(document,
+                        hides_trouble || (operation->verdict.has_served && operation->verdict.incident)
+                            ? TONE_WARN
+                            : audit_tone_of(outcome),
+                        verdict);
     document_cell(document, "%s", phrase_took(review, operation).text);
     if (operation->notes.outage_count > 0)
         document_cell(document, "%s", phrase_duration(operation->outage_us, operation->outage_bound).text);
@@ -306,8 +310,9 @@ static void add_outages(struct document *document, const struct review *review)
         object_cell(document, review, NULL, outage->namespace, outage->pod);
         document_cell(document, "%s", phrase_duration(rows[i].duration_us, outage->bound).text);
         add_ends(document, review, outage);
-        if (outage->ready_down >= 0 && outage->replicas >= 0)
-            document_cell(document, "%d of %d", outage->ready_down, outage->replicas);
+        int ready = members_ready_after(&review->incidents.members, outage);
+        if (ready >= 0 && outage->replicas >= 0)
+            document_cell(document, "%d of %d", ready, outage->replicas);
         else
             document_cell(document, "unknown");
         document_cell(document, "%s", text_or(phrase_id(review, outage->operation).text, "none"));

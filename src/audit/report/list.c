@@ -2,6 +2,7 @@
  *
  * The commands that are one sheet each: list, export, in-doubt, runs. */
 #include "audit/events/export.h"
+#include "audit/incidents/releases.h"
 #include "audit/query/filter_values.h"
 #include "audit/report/rows.h"
 
@@ -76,12 +77,17 @@ static int print_operations(struct audit *audit, struct audit_filter filter, boo
     filter.ids_only = audit->look.format == SHEET_NAME;
     /* An export selects by start, so that periodic exports count nothing twice. */
     filter.overlaps |= is_list;
-    int r = is_list ? model_each_event(audit, &filter, print_operation, &printing, err)
+    filter.joins_halves = audit->look.format == SHEET_SHORT && !filter.kind;
+    bool needs_verdicts =
+        !filter.ids_only || filter.is_troubled || filter.reason || str_equal(filter.kind, MODEL_KIND_OUTAGE);
+    int r = needs_verdicts ? releases_read(audit, &filter, is_list, err) : 0;
+    if (r == 0)
+        r = is_list ? model_each_event(audit, &filter, print_operation, &printing, err)
                     : model_each_operation(audit, &filter, false, print_operation, &printing, err);
     r = finish(&printing, r, nothing_of(&filter), err);
     if (r < 0 || filter.ids_only)
         return r;
-    return model_each_gap(audit, filter.since_us, filter.until_us, model_say_gap, audit, err);
+    return model_say_gaps(audit, &filter, err);
 }
 
 int audit_list(struct audit *audit, const struct audit_filter *filter, struct error **err)
@@ -115,6 +121,44 @@ int audit_export_waits(struct audit *audit, const struct audit_filter *filter, s
     return finish(&printing, r, audit_is_filtered(filter) ? "no waits match the filters" : "no waits", err);
 }
 
+static int print_outages(struct printing *printing, const struct audit_filter *filter, struct error **err)
+{
+    /* The incidents need the notes around a selection too. Without one, both need the same notes. */
+    bool shares_notes = !audit_filter_has_objects(filter) && !filter->since_us && !filter->until_us;
+    struct model_notes selected = {0};
+    struct incidents incidents = {0};
+    const struct model_notes *notes = shares_notes ? &incidents.notes : &selected;
+    int r = incidents_read(printing->audit, filter, &incidents, err);
+    if (r == 0 && !shares_notes)
+        r = model_read_notes(printing->audit, filter, &selected, err);
+    bool more = r == 0;
+    for (size_t i = 0; more && i < notes->outage_count; i++) {
+        audit_row_of_outage(printing->audit, &notes->outages[i], &incidents, &printing->row);
+        more = sheet_row(printing->sheet, printing->row.cells) && (int64_t)i + 1 != filter->limit;
+    }
+    incidents_done(&incidents);
+    model_notes_done(&selected);
+    return r;
+}
+
+static int print_primaries(struct printing *printing, const struct audit_filter *filter, bool is_failovers,
+                           struct error **err)
+{
+    struct model_notes notes;
+    int r = model_read_failovers(printing->audit, filter, &notes, err);
+    printing->has_failovers |= is_failovers && notes.failover_count > 0;
+    bool more = r == 0;
+    for (size_t i = 0; more && i < (is_failovers ? notes.failover_count : notes.overlap_count); i++) {
+        if (is_failovers)
+            audit_row_of_failover(printing->audit, &notes.failovers[i], &printing->row);
+        else
+            audit_row_of_overlap(printing->audit, &notes.overlaps[i], &printing->row);
+        more = sheet_row(printing->sheet, printing->row.cells) && (int64_t)i + 1 != filter->limit;
+    }
+    model_notes_done(&notes);
+    return r;
+}
+
 static int export_downtime(struct audit *audit, const struct audit_filter *filter, const char *what,
                            struct error **err)
 {
@@ -127,38 +171,13 @@ static int export_downtime(struct audit *audit, const struct audit_filter *filte
     bool is_for_sql = audit->look.format == SHEET_CALLBACK; /* there, the table is just empty */
     if (!is_outages && !is_for_sql && filter->object && !journal_object_matches(filter->object, "NeoSet"))
         return error_set(err, ERROR_USAGE, "%s belong to a NeoSet: use --for neoset/NAME", what);
-    /* The incidents need the notes around a selection too. Without one, both need the same notes. */
-    bool shares_notes =
-        is_outages && !filter->object && !filter->name && !filter->since_us && !filter->until_us;
-    struct model_notes selected = {0};
-    struct incidents incidents = {0};
-    const struct model_notes *notes = shares_notes ? &incidents.notes : &selected;
-    int r = shares_notes
-                ? 0
-                : (is_outages ? model_read_notes : model_read_failovers)(audit, filter, &selected, err);
-    if (r == 0 && is_outages && (shares_notes || selected.outage_count > 0))
-        r = incidents_read(audit, filter, &incidents, err);
-    if (r == 0)
-        r = model_each_gap(audit, filter->since_us, filter->until_us, model_say_gap, audit, err);
     struct printing printing = begin(audit, is_outages     ? &audit_outage_sheet
                                             : is_failovers ? &audit_failover_sheet
                                                            : &audit_overlap_sheet);
-    size_t count = is_outages     ? notes->outage_count
-                   : is_failovers ? notes->failover_count
-                                  : notes->overlap_count;
-    printing.has_failovers = is_failovers && notes->failover_count > 0;
-    bool more = r == 0;
-    for (size_t i = 0; more && i < count; i++) {
-        if (is_failovers)
-            audit_row_of_failover(audit, &notes->failovers[i], &printing.row);
-        else if (is_outages)
-            audit_row_of_outage(audit, &notes->outages[i], &incidents, &printing.row);
-        else
-            audit_row_of_overlap(audit, &notes->overlaps[i], &printing.row);
-        more = sheet_row(printing.sheet, printing.row.cells) && (int64_t)i + 1 != filter->limit;
-    }
-    incidents_done(&incidents);
-    model_notes_done(&selected);
+    int r = model_say_gaps(audit, filter, err);
+    while (audit_next_cluster(audit, r))
+        r = is_outages ? print_outages(&printing, filter, err)
+                       : print_primaries(&printing, filter, is_failovers, err);
     CLEANUP_FREE char *nothing = xasprintf("no %s were recorded", what);
     return finish(&printing, r, nothing, err);
 }

@@ -25,6 +25,7 @@ enum {
     OUTAGE_NODE,
     OUTAGE_WHOLE,
     OUTAGE_INCIDENT,
+    OUTAGE_CLUSTER,
     OUTAGE_COLUMNS
 };
 
@@ -46,6 +47,7 @@ static const struct sheet_column outage_columns[OUTAGE_COLUMNS] = {
     [OUTAGE_NODE] = COLUMN("node", "NODE", SHEET_TEXT, IN_WIDE | IN_DATA, 0, 0),
     [OUTAGE_WHOLE] = DATA("whole_operation", SHEET_ID),
     [OUTAGE_INCIDENT] = DATA("incident", SHEET_TEXT),
+    [OUTAGE_CLUSTER] = DATA("cluster", SHEET_TEXT),
 };
 const struct audit_sheet audit_outage_sheet = {outage_columns, OUTAGE_COLUMNS};
 
@@ -77,6 +79,7 @@ void audit_row_of_outage(const struct audit *audit, const struct model_outage *o
     cells[OUTAGE_NODE] = cell_text(outage->node);
     cells[OUTAGE_WHOLE] = cells[OUTAGE_OPERATION];
     cells[OUTAGE_INCIDENT] = cell_text(row->incident);
+    cells[OUTAGE_CLUSTER] = cell_text(audit_cluster_name(audit, outage->journal->cluster));
     cells[OUTAGE_JOURNAL] = journal_cell(outage->journal);
 }
 

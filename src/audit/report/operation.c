@@ -119,6 +119,8 @@ void stories_add_summary(const struct stories *stories)
         story_add_field(out, "changes", "%s", operation->changes);
     if (model_is_waiting(operation))
         story_add_field(out, "waiting", "%s holds it back", operation->hold.by);
+    if (model_verdict_text(&operation->verdict))
+        story_add_field(out, "verdict", "%s", model_verdict_text(&operation->verdict));
     if (operation->is_undo)
         story_add_field(out, "undo", "returns to an earlier revision");
     if (operation->reason)

@@ -207,6 +207,7 @@ enum {
     OP_SERVER,
     OP_OWNER,
     OP_USER,
+    OP_VERDICT,
     OP_OUTAGE_TEXT,
     OP_WHAT,
     OP_TOOK,
@@ -252,6 +253,7 @@ static const struct sheet_column operation_columns[OP_COLUMNS] = {
     [OP_SERVER] = DATA("server", SHEET_TEXT),
     [OP_OWNER] = DATA("owner", SHEET_TEXT),
     [OP_USER] = COLUMN("user", "USER", SHEET_TEXT, IN_WIDE | IN_DATA, 24, 0),
+    [OP_VERDICT] = COLUMN("verdict", "VERDICT", SHEET_TEXT, IN_ALL, 25, 0),
     [OP_OUTAGE_TEXT] = COLUMN("outage", "OUTAGE", SHEET_TEXT, IN_TABLES, 17, 0),
     [OP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 5, 4),
     /* An open operation is as old as it is. */
@@ -316,6 +318,7 @@ static void fill_summary(const struct audit *audit, const struct model_operation
     cells[OP_CLUSTER] = cell_text(operation->cluster);
     cells[OP_SERVER] = cell_text(operation->server);
     cells[OP_OWNER] = cell_text(json_str(operation->detail, HISTORY_OWNER));
+    cells[OP_VERDICT] = cell_text(model_verdict_text(&operation->verdict));
     cells[OP_USER] = cell_text(operation->user);
     const char *outage =
         has_outage ? model_outage_text(operation->outage_us, operation->outage_bound, row->outage) : NULL;
@@ -334,8 +337,10 @@ static void fill_short(const struct audit *audit, const struct model_operation *
                                                     : cell_number(audit->now_us - operation->record.begun_us);
     cells[OP_CHANGE] = cell_text(row->change);
     cells[OP_RESULT] = cells[OP_OUTCOME];
-    if (operation->is_undone)
-        cells[OP_RESULT].text = "rolled back";
+    if (operation->is_undone || operation->verdict.is_rolled_back)
+        cells[OP_RESULT] = cell_with_tone(cell_text("rolled back"), TONE_WARN);
+    else if (operation->verdict.incident && operation->verdict.has_served)
+        cells[OP_RESULT] = cell_with_tone(cell_text("incident"), TONE_BAD);
     if (model_is_waiting(operation))
         cells[OP_RESULT].text = "waiting";
     cells[OP_BY] = cell_text(short_actor(operation->user ?: operation->actor));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `show`: one operation, with every step's before and after. */
+#include "audit/incidents/releases.h"
 #include "audit/report/operation_part.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
@@ -357,8 +358,8 @@ static void show_document(const struct audit *audit, const struct stories *stori
         section_row(&document, &row);
     }
     section_end(&document);
-    /* Without the last column, `incident`, which needs the history of the whole workload. */
-    const struct audit_sheet outages = {audit_outage_sheet.columns, audit_outage_sheet.count - 1};
+    /* Without the last two columns, `incident` and `cluster`, which are about the whole workload. */
+    const struct audit_sheet outages = {audit_outage_sheet.columns, audit_outage_sheet.count - 2};
     section(&document, "outages", &outages);
     for (size_t i = 0; i < notes->outage_count; i++) {
         audit_row_of_outage(audit, &notes->outages[i], NULL, &row);
@@ -396,6 +397,8 @@ int audit_show(struct audit *audit, const char *operation, struct error **err)
     struct audit_journal *journal = NULL;
     int64_t id;
     int r = audit_find_operation(audit, operation, &journal, &id, err);
+    if (r == 0)
+        r = releases_read_one(audit, (struct model_part){journal, id}, err);
     if (r < 0)
         return r;
     struct stories stories;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `stats`: one row for each kind of operation or failover, and each object or week. */
+#include "audit/incidents/releases.h"
 #include "audit/report/rows.h"
 #include "base/time_text.h"
 #include "journal/history.h"
@@ -32,6 +33,8 @@ enum {
     STAT_PRUNED_BEFORE,
     STAT_JOURNAL_MISSING,
     STAT_ROLLED_BACK,
+    STAT_WITH_INCIDENT,
+    STAT_CLUSTER,
     STAT_COLUMNS
 };
 
@@ -57,6 +60,8 @@ static const struct sheet_column stat_columns[STAT_COLUMNS] = {
     [STAT_PRUNED_BEFORE] = {"pruned_before", "PRUNED-BEFORE", SHEET_TIME, IN_DATA, 0, 0},
     [STAT_JOURNAL_MISSING] = {"journal_missing", "JOURNAL-MISSING", SHEET_BOOL, IN_DATA, 0, 0},
     [STAT_ROLLED_BACK] = {"rolled_back", "ROLLED-BACK", SHEET_NUMBER, IN_ALL, 0, 0},
+    [STAT_WITH_INCIDENT] = {"with_incident", "WITH-INCIDENT", SHEET_NUMBER, IN_ALL, 0, 0},
+    [STAT_CLUSTER] = {"cluster", "CLUSTER", SHEET_TEXT, IN_DATA, 0, 0},
 };
 
 struct samples {
@@ -71,23 +76,15 @@ struct group {
     char *namespace;
     char *kind;
     int64_t counts[STAT_TROUBLED + 1]; /* by column */
-    int64_t rolled_back;
+    int64_t rolled_back, with_incident;
+    const char *cluster;
     struct samples durations;
     struct samples outages;
     enum model_bound bound;
     UT_hash_handle hh;
 };
 
-/* A workload's newest release, which a rollback would take back. */
-struct last_release {
-    struct group *group; /* of its rollout; NULL once it is counted */
-    UT_hash_handle hh;
-    char key[];
-};
-
 struct stats {
-    struct last_release *releases;
-    bool lacks_rollbacks; /* the filter may have left them out */
     struct audit *audit;
     const char *kind; /* the only one to count, or NULL */
     bool by_week;
@@ -129,39 +126,24 @@ static char *week_of(const struct sheet_look *look, int64_t at_us)
     return xstrndup(text, strcspn(text, "T"));
 }
 
-static struct group *group_of(struct stats *stats, const struct journal_operation_record *record)
+static struct group *group_of(struct stats *stats, const struct journal_operation_record *record, int cluster)
 {
     CLEANUP_FREE char *name = stats->by_week ? week_of(&stats->audit->look, record->begun_us)
                                              : xasprintf("%s/%s", record->object, record->name);
     const char *namespace = stats->by_week ? "" : record->namespace;
-    CLEANUP_FREE char *key = xasprintf("%s %s %s", namespace, name, record->kind);
+    CLEANUP_FREE char *key = xasprintf("%d %s %s %s", cluster, namespace, name, record->kind);
     struct group *group = NULL;
     HASH_FIND_STR(stats->groups, key, group);
     if (!group) {
         group = xmalloc(sizeof *group);
         *group = (struct group){.key = STEAL(key),
                                 .name = STEAL(name),
+                                .cluster = audit_cluster_name(stats->audit, cluster),
                                 .namespace = xstrdup(namespace),
                                 .kind = xstrdup(record->kind)};
         HASH_ADD_KEYPTR(hh, stats->groups, group->key, strlen(group->key), group);
     }
     return group;
-}
-
-static void count_rollback(struct stats *stats, struct group *group, const struct model_operation *operation)
-{
-    CLEANUP_FREE char *key = xasprintf("%s/%s", operation->record.namespace, operation->record.name);
-    struct last_release *last = NULL;
-    HASH_FIND_STR(stats->releases, key, last);
-    if (!last) {
-        last = xcalloc(1, sizeof *last + strlen(key) + 1);
-        memcpy(last->key, key, strlen(key) + 1);
-        HASH_ADD_STR(stats->releases, key, last);
-    }
-    stats->has_rollbacks |= operation->is_undo;
-    if (operation->is_undo && last->group)
-        last->group->rolled_back++;
-    last->group = operation->is_undo ? NULL : group;
 }
 
 static bool count_operation(void *context, struct model_operation *operation)
@@ -170,12 +152,13 @@ static bool count_operation(void *context, struct model_operation *operation)
     struct stats *stats = context;
     if (stats->kind && !str_equal(stats->kind, record->kind))
         return true;
-    struct group *group = group_of(stats, record);
+    struct group *group = group_of(stats, record, operation->journal->cluster);
     stats->has_failovers |= model_failover_of(operation) != NULL;
     group->counts[STAT_OPERATIONS]++;
     group->counts[STAT_TROUBLED] += model_is_troubled(operation);
-    if (operation->is_undo || str_equal(record->kind, "rollout"))
-        count_rollback(stats, group, operation);
+    group->rolled_back += operation->verdict.is_rolled_back;
+    group->with_incident += operation->verdict.incident != NULL;
+    stats->has_rollbacks |= operation->is_undo;
     if (operation->is_edit || str_equal(record->outcome, HISTORY_FOUND))
         return true;
     int column = STAT_COMPLETED;
@@ -205,7 +188,7 @@ static bool count_with_failovers(void *context, struct model_operation *operatio
 static void note_gap(void *context, const struct model_gap *gap)
 {
     struct stats *stats = context;
-    audit_say(stats->audit, "%s", gap->text);
+
     if (gap->is_pruned)
         stats->pruned_before_us = MAX(stats->pruned_before_us, gap->until_us);
     else if (!gap->is_unwatched)
@@ -218,14 +201,17 @@ static void print_group(const struct stats *stats, struct sheet *sheet, struct g
         [STAT_GROUP] = cell_text(group->name),
         [STAT_NAMESPACE] = cell_text(group->namespace),
         [STAT_KIND] = cell_text(group->kind),
+        [STAT_CLUSTER] = cell_text(group->cluster),
         [STAT_OUTAGE_UNKNOWN] = cell_number(group->counts[STAT_OPERATIONS] - (int64_t)group->outages.count),
         [STAT_PRUNED_BEFORE] = cell_number_or_null(stats->pruned_before_us),
         [STAT_JOURNAL_MISSING] = cell_number(stats->is_journal_missing),
     };
     for (int column = STAT_OPERATIONS; column <= STAT_TROUBLED; column++)
         cells[column] = cell_number(group->counts[column]);
-    if (str_equal(group->kind, "rollout") && !stats->lacks_rollbacks)
+    if (str_equal(group->kind, "rollout")) {
         cells[STAT_ROLLED_BACK] = cell_number(group->rolled_back);
+        cells[STAT_WITH_INCIDENT] = cell_number(group->with_incident);
+    }
     int64_t finished = 0;
     for (int column = STAT_COMPLETED; column < STAT_OPEN; column++)
         finished += group->counts[column];
@@ -270,13 +256,14 @@ static void print_groups(struct stats *stats)
 int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err)
 {
     struct stats stats = {.audit = audit, .kind = filter->kind, .by_week = by_week};
-    stats.lacks_rollbacks = filter->outcome || filter->is_troubled || filter->reason || filter->actor;
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++)
         r = journal_reader_hold(audit->journals[i].reader, err);
     struct audit_filter operations = *filter;
     if (model_is_failover_kind(filter->kind))
         operations.kind = "rollout";
+    if (r == 0)
+        r = releases_read(audit, &operations, false, err);
     if (r == 0)
         r = model_each_operation(audit, &operations, false, count_with_failovers, &stats, err);
     if (r == 0)
@@ -286,13 +273,9 @@ int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_
     if (r == 0)
         r = model_each_gap(audit, filter->since_us, filter->until_us, note_gap, &stats, err);
     if (r == 0)
+        r = model_say_gaps(audit, filter, err);
+    if (r == 0)
         print_groups(&stats);
-    struct last_release *release = stats.releases;
-    HASH_CLEAR(hh, stats.releases);
-    for (struct last_release *next = NULL; release; release = next) {
-        next = release->hh.next;
-        free(release);
-    }
     struct group *group = stats.groups;
     HASH_CLEAR(hh, stats.groups);
     while (group) {

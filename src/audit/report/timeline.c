@@ -2,6 +2,7 @@
  *
  * `timeline`: operations on a time axis, a bar for each step and each wait, restarts of the controller
  * marked. As text for a terminal or a file, or as rows. */
+#include "audit/incidents/releases.h"
 #include "audit/report/operation_part.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
@@ -523,12 +524,14 @@ static int choose_operations(struct audit *audit, const char *operation, const s
             return r;
         ret->items = xcalloc(1, sizeof *ret->items);
         ret->items[ret->count++].part = (struct model_part){.journal = journal, .id = id};
-        return 0;
+        return releases_read_one(audit, ret->items->part, err);
     }
     struct audit_filter bounded = *filter;
     if (bounded.limit == 0)
         bounded.limit = audit_is_filtered(filter) ? OPERATIONS_DEFAULT : 1;
-    int r = model_each_operation(audit, &bounded, true, choose, ret, err);
+    int r = releases_read(audit, &bounded, true, err);
+    if (r == 0)
+        r = model_each_operation(audit, &bounded, true, choose, ret, err);
     if (r == 0 && filter->object && sheet_is_table(&audit->look))
         r = add_failovers(audit, &bounded, ret, err);
     if (r == 0 && ret->count == 0 && filter->object)

@@ -32,6 +32,7 @@
   server: null
   owner: null
   user: null
+  verdict: null
 - id: 14
   begun: "2026-11-30T07:01:24.120000Z"
   ended: "2026-11-30T07:01:24.150000Z"
@@ -66,6 +67,7 @@
   server: null
   owner: null
   user: null
+  verdict: null
 - id: 2
   begun: "2026-11-30T07:00:00.000000Z"
   ended: "2026-11-30T07:00:24.120000Z"
@@ -100,3 +102,4 @@
   server: null
   owner: null
   user: null
+  verdict: "served"

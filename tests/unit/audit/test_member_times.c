@@ -10,7 +10,7 @@
 
 enum { NOTES = 3 };
 
-static void assert_corrected(struct member_state *notes, const int64_t *expected_us)
+static void assert_corrected(struct noted_state *notes, const int64_t *expected_us)
 {
     members_correct_times(notes, NOTES);
     for (size_t i = 0; i < NOTES; i++)
@@ -20,49 +20,49 @@ static void assert_corrected(struct member_state *notes, const int64_t *expected
 static void a_right_clock_changes_nothing(void **state)
 {
     (void)state;
-    struct member_state notes[] = {{.since_us = 101, .noted_us = 101, .ready_us = 100},
-                              {.since_us = 200, .noted_us = 202},
-                              {.since_us = 200, .noted_us = 900, .is_repeated = true}};
+    struct noted_state notes[] = {{.since_us = 101, .noted_us = 101, .ready_us = 100},
+                                  {.since_us = 200, .noted_us = 202},
+                                  {.since_us = 200, .noted_us = 900, .is_repeated = true}};
     assert_corrected(notes, (int64_t[]){101, 200, 200});
 }
 
 static void a_new_pod_follows_the_absence_under_a_clock_that_is_ahead(void **state)
 {
     (void)state;
-    struct member_state notes[] = {{.since_us = 100, .noted_us = 110, .deleted_us = 100},
-                              {.since_us = 112, .noted_us = 114},
-                              {.since_us = 105, .noted_us = 115, .created_us = 105}};
+    struct noted_state notes[] = {{.since_us = 100, .noted_us = 110, .deleted_us = 100},
+                                  {.since_us = 112, .noted_us = 114},
+                                  {.since_us = 105, .noted_us = 115, .created_us = 105}};
     assert_corrected(notes, (int64_t[]){100, 112, 112});
 }
 
 static void no_state_stays_in_the_future_once_the_clock_is_set_back(void **state)
 {
     (void)state;
-    struct member_state notes[] = {{.since_us = 3700, .noted_us = 3700},
-                              {.since_us = 3700, .noted_us = 200, .ready_us = 200},
-                              {.since_us = 3700, .noted_us = 300, .ready_us = 300}};
+    struct noted_state notes[] = {{.since_us = 3700, .noted_us = 3700},
+                                  {.since_us = 3700, .noted_us = 200, .ready_us = 200},
+                                  {.since_us = 3700, .noted_us = 300, .ready_us = 300}};
     assert_corrected(notes, (int64_t[]){200, 200, 300});
 }
 
 static void a_clock_that_starts_in_1970_moves_no_earlier_state(void **state)
 {
     (void)state;
-    struct member_state notes[] = {{.since_us = 100, .noted_us = 100, .ready_us = 100},
-                              {.since_us = 200, .noted_us = 200},
-                              {.since_us = 200, .noted_us = 1}};
+    struct noted_state notes[] = {{.since_us = 100, .noted_us = 100, .ready_us = 100},
+                                  {.since_us = 200, .noted_us = 200},
+                                  {.since_us = 200, .noted_us = 1}};
     assert_corrected(notes, (int64_t[]){100, 200, 200});
 }
 
 static void a_change_without_a_timestamp_is_dated_by_its_finding(void **state)
 {
     (void)state;
-    const struct member_state before = {.since_us = 101, .created_us = 100, .replicas = 3};
-    struct member_state notes[] = {{.since_us = 100, .noted_us = 500, .created_us = 100, .replicas = 5},
-                              {.since_us = 100, .is_repeated = true},
-                              {.since_us = 480}};
+    const struct noted_state before = {.since_us = 101, .created_us = 100, .replicas = 3};
+    struct noted_state notes[] = {{.since_us = 100, .noted_us = 500, .created_us = 100, .replicas = 5},
+                                  {.since_us = 100, .is_repeated = true},
+                                  {.since_us = 480}};
     assert_int_equal(members_date_found(&before, notes, 2), 500);
     assert_int_equal(members_date_found(&before, notes, 3), 480);
-    notes[1] = (struct member_state){.since_us = 100, .is_found = true}; /* by a third journal */
+    notes[1] = (struct noted_state){.since_us = 100, .is_found = true}; /* by a third journal */
     assert_int_equal(members_date_found(&before, notes, 2), 500);
     notes[0].is_ready = true; /* in the second of its creation */
     assert_int_equal(members_date_found(&before, notes, 1), 100);

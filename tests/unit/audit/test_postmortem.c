@@ -926,7 +926,7 @@ static void a_rollout_says_what_became_of_its_release(void **state)
     EXPECT(markdown(history, late), "2 incidents", "!0 with recorded trouble", "2h30m after flux deployed");
     history->audit.look.format = SHEET_JSONL;
     assert_int_equal(audit_stats(&history->audit, &whole_set, false, NULL), 0);
-    EXPECT(history_take(history), "\"rolled_back\":1}");
+    EXPECT(history_take(history), "\"rolled_back\":1,\"with_incident\":0,");
 }
 
 static void an_unanswered_orphan_delete_is_told_as_done(void **state)

@@ -10,7 +10,7 @@ struct downtime {
     const char *namespace, *owner;
     int64_t none_ready_us, below_desired_us;
     size_t outage_count;
-    int fewest_ready, replicas; /* at the start of any outage; replicas is 0 if unknown */
+    int fewest_ready, replicas; /* replicas is 0 if unknown */
     enum model_bound bound;
     const char *reasons; /* the distinct ones of its outages */
     int64_t no_primary_us;
@@ -19,12 +19,16 @@ struct downtime {
     bool tracks_primary; /* else the last three were not measured */
 };
 
-/* Sums the outages and failovers of one workload, as far as they are in the filter's time range. count > 0.
- */
-struct downtime downtime_sum(const struct model_outage *outages, size_t count, const struct members *members,
-                             const struct audit_filter *range, struct arena *arena);
+struct workload_time {
+    const char *namespace, *owner; /* Kind/name */
+    int64_t since_us, until_us;
+};
+
+/* Adds a time of the workload's levels. The times of one sum must not overlap. */
+void downtime_add_time(struct downtime *sum, const struct ready_levels *levels, int64_t since_us,
+                       int64_t until_us);
+/* Adds what only the notes of an outage or a failover say. A failover counts as far as it is in the range. */
+void downtime_add_outage(struct downtime *sum, const struct model_outage *outage,
+                         const struct workload_time *range, struct arena *arena);
 /* Positive if a is worse. */
 int downtime_compare(const struct downtime *a, const struct downtime *b);
-/* A new replica has no outage. If it does not start, the NeoSet is short of a pod until its scale ends. */
-bool downtime_find_shortage(const struct audit *audit, const struct model_operation *scale,
-                            struct arena *arena, struct model_outage *ret);

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/incidents/signs.h"
+
+#include "audit/incidents/releases.h"
+#include "audit/model/wording.h"
+#include "journal/history.h"
+
+/* A pod that had less time when it was replaced may just have been starting. */
+#define CHANCE_US (10 * US_PER_S)
+
+struct judging {
+    struct incidents *incidents;
+    const struct workload *workload;
+    struct member_down *down;
+};
+
+/* An outage's row and its pod's states are dated separately. Reports show one time for both. */
+static int64_t align(int64_t at_us, int64_t row_us)
+{
+    return llabs(at_us - row_us) < US_PER_S ? row_us : at_us;
+}
+
+/* The time around this evidence in which the member was missed. A standby is down for much longer. */
+static struct sign widen(const struct workload *workload, const struct member_down *down, int64_t since_us,
+                         int64_t until_us)
+{
+    since_us = MIN(MAX(since_us, down->since_us), down->until_us);
+    until_us = MAX(MIN(until_us, down->until_us), since_us);
+    const struct ready_level *first = levels_from(&workload->levels, since_us);
+    const struct ready_level *last = levels_from(&workload->levels, MAX(until_us - 1, down->since_us));
+    if (first && first->is_short)
+        since_us = MAX(down->since_us, first->short_us);
+    int64_t well_us = last && last->is_unwell ? last->well_us : until_us;
+    /* A new replica does not make its workload short. */
+    if (!down->is_outage && !down->is_open && down->until_us - until_us <= PLANNED_OUTAGE_MAX_US)
+        until_us = down->until_us;
+    until_us = MAX(until_us, MIN(down->until_us, well_us));
+    struct sign sign = {.time = {workload->namespace, workload->owner, since_us, until_us},
+                        .is_open = down->is_open && until_us == down->until_us,
+                        .well_us = well_us > until_us ? well_us : 0};
+    sign.bound = down->bound | (sign.is_open ? BOUND_AT_LEAST : BOUND_EXACT);
+    if (down->outage) {
+        sign.time.since_us = align(since_us, down->outage->down_us);
+        sign.time.until_us = MAX(sign.time.since_us, align(until_us, down->outage->up_us));
+    }
+    return sign;
+}
+
+void signs_cover_outage(const struct incidents *incidents, struct sign *sign,
+                        const struct model_outage *outage, int64_t at_us)
+{
+    const struct workload *workload =
+        members_find_workload(&incidents->members, outage->namespace, outage->owner);
+    struct sign time = {.time = outage_time(outage), .bound = outage->bound, .is_open = outage->is_open};
+    const struct noted_states *member = workload_find_member(workload, outage->pod);
+    if (member && workload->levels.count > 0 && at_us >= workload->levels.items->since_us) {
+        struct member_down *down = member_down_from(member, at_us);
+        if (!down || down->since_us > at_us + MEMBERS_SLACK_US)
+            return;
+        time = widen(workload, down, at_us, at_us);
+        down->is_bad = true;
+    }
+    sign->time.since_us = MIN(sign->time.since_us, time.time.since_us);
+    sign->time.until_us = MAX(sign->time.until_us, time.time.until_us);
+    sign->well_us = MAX(sign->well_us, time.well_us);
+    sign->is_open |= time.is_open;
+    sign->bound |= time.bound;
+    sign->is_point = false;
+    sign->is_down = true;
+}
+
+/* What a state says of a failure. */
+struct failure {
+    const char *reason;
+    int exit_code;
+    const char *text;
+};
+static const struct failure unexplained = {NULL, MODEL_UNKNOWN, NULL};
+
+static char *describe(const struct sign *sign, const char *verb)
+{
+    CLEANUP_FREE char *code =
+        sign->exit_code == MODEL_UNKNOWN ? NULL : xasprintf(" (exit code %d)", sign->exit_code);
+    return xasprintf("Pod %s %s: %s%s", sign->name, verb, sign->reason, code ?: "");
+}
+
+static void add_evidence(const struct judging *judging, int64_t since_us, int64_t until_us,
+                         struct failure failure)
+{
+    struct incidents *incidents = judging->incidents;
+    struct member_down *down = judging->down;
+    struct sign sign = widen(judging->workload, down, since_us, until_us);
+    struct sign *last = incidents->sign_count > 0 ? &incidents->signs[incidents->sign_count - 1] : NULL;
+    if (last && last->down == down && sign.time.since_us >= last->time.since_us &&
+        sign.time.until_us <= last->time.until_us)
+        return;
+    /* The row of a former active pod stays open while that is a standby. */
+    struct model_outage *row = sign.time.since_us < down->since_us + MEMBERS_SLACK_US ? down->outage : NULL;
+    bool has_row_text = row && (model_outage_has_trouble(row) || !failure.text);
+    down->is_bad = sign.is_bad = sign.is_down = true;
+    sign.down = down;
+    sign.outage = row;
+    sign.name = down->first->pod;
+    sign.reason = has_row_text ? row->reason : failure.reason ?: HISTORY_REASON_NOT_READY;
+    sign.exit_code = has_row_text ? row->exit_code : failure.exit_code;
+    CLEANUP_FREE char *text = has_row_text ? phrase_outage(row, &incidents->members)
+                                           : xstrdup_or_null(failure.text) ?: describe(&sign, down->is_outage ? "was down" : "did not start");
+    sign.text = text;
+    incidents_add_sign(incidents, sign);
+    if (row)
+        row->has_sign = true;
+}
+
+static bool is_error(const char *reason)
+{
+    static const char *const harmless[] = {"ContainerCreating", "PodInitializing", "Unschedulable",
+                                           MEMBERS_EVICTED, HISTORY_REASONS_WITHOUT_TROUBLE};
+    for (size_t i = 0; reason && i < ARRAY_SIZE(harmless); i++)
+        if (str_equal(reason, harmless[i]))
+            return false;
+    return reason != NULL;
+}
+
+static struct failure find_exit(const struct noted_state *state)
+{
+    for (size_t i = 0; i < state->container_count; i++)
+        if (state->containers[i].failures > 0)
+            return (struct failure){state->containers[i].exit_reason ?: "Error",
+                                    state->containers[i].exit_code, NULL};
+    return unexplained;
+}
+
+/* An error that lasts as long as the state, or NULL. */
+static const char *find_error(const struct noted_state *state)
+{
+    for (size_t i = 0; i < state->container_count; i++)
+        if (is_error(state->containers[i].waiting))
+            return state->containers[i].waiting;
+    for (size_t i = 0; i < state->volume_count; i++)
+        if (state->volumes[i].is_lost)
+            return HISTORY_REASON_NOT_READY;
+    return is_error(state->reason) ? state->reason : state->lacks_object ? "FailedMount" : NULL;
+}
+
+static const struct noted_state *next_within(const struct member_down *down, const struct noted_state *state)
+{
+    return !state->is_open && state->until_us <= down->until_us ? state + 1 : NULL;
+}
+
+/* Sign 1: a pod failed by itself, or Kubernetes names an error. And of sign 4, a pod that finds no node. */
+static void find_failures(const struct judging *judging)
+{
+    const struct member_down *down = judging->down;
+    int64_t pending_us = down->since_us;
+    for (const struct noted_state *state = down->first; state; state = next_within(down, state)) {
+        const struct failure exited = find_exit(state), error = {find_error(state), MODEL_UNKNOWN, NULL};
+        if (exited.reason)
+            add_evidence(judging, state->since_us, state->since_us, exited);
+        if (error.reason)
+            add_evidence(judging, state->since_us, state->until_us, error);
+        if (!str_equal(state->reason, "Unschedulable") || (!state->is_open && state[1].is_found))
+            pending_us = state->until_us;
+        else if (state->until_us - pending_us >= PLANNED_OUTAGE_MAX_US)
+            add_evidence(judging, pending_us, state->until_us,
+                         (struct failure){state->reason, MODEL_UNKNOWN, NULL});
+    }
+    if (down->is_outage && (!down->is_asked || (down->outage && is_error(down->outage->reason))))
+        add_evidence(judging, down->since_us, down->since_us, unexplained);
+}
+
+/* Sign 2: a pod had its chance, never became Ready, and was replaced or updated. */
+static void find_unready_pods(const struct judging *judging)
+{
+    const struct member_down *down = judging->down;
+    int64_t tried_us = 0;
+    for (const struct noted_state *state = down->first; state && !state->is_open && !state->is_ready;
+         state = next_within(down, state)) {
+        if (state_is_deleted(state) || (down->left && state_runs_same(down->left, state)))
+            continue;
+        tried_us += state->until_us - MAX(state->since_us, down->since_us);
+        if (state_runs_same(state, state + 1) && !state[1].is_terminating)
+            continue;
+        const struct ready_level *level = levels_from(&judging->workload->levels, state->until_us - 1);
+        /* An autoscaler can stop a pod during its first start. In a gap, the pod can have been Ready. */
+        bool was_stopped = down->is_removed && down->until_us <= state->until_us + MEMBERS_SLACK_US;
+        if (tried_us >= CHANCE_US && level && level->is_unwell && !state[1].is_found &&
+            (down->is_outage || !was_stopped)) {
+            CLEANUP_FREE char *text = xasprintf("%s was still not Ready after %s", state->pod,
+                                                phrase_duration(tried_us, BOUND_EXACT).text);
+            add_evidence(judging, MAX(state->until_us - tried_us, level->is_short ? level->short_us : 0),
+                         state->until_us, (struct failure){"not Ready", MODEL_UNKNOWN, text});
+        }
+        tried_us = 0;
+    }
+}
+
+/* Nobody took the member down to update or replace it. */
+static bool is_disruption(const struct judging *judging)
+{
+    const struct member_down *down = judging->down;
+    if (!down->is_outage || (down->outage && str_equal(down->outage->reason, HISTORY_REASON_REPLACED)))
+        return false;
+    if (str_equal(down->first->reason, MEMBERS_EVICTED))
+        return true;
+    if (down->successor)
+        return str_equal(down->successor->revision, down->left->revision);
+    const struct action *rollout =
+        releases_find_rollout(judging->incidents, down->first, NULL, down->until_us);
+    return down->is_open && !(rollout && rollout->time.until_us == 0);
+}
+
+/* Sign 3: nothing served for a while, and not for an update. Sign 4: the workload was stuck. */
+static void find_long_times(const struct judging *judging)
+{
+    const struct ready_levels *levels = &judging->workload->levels;
+    struct member_down *down = judging->down;
+    for (const struct ready_level *level = levels_from(levels, down->since_us);
+         level && level->since_us < down->until_us; level = levels_next(levels, level)) {
+        if (level->ready == 0 && state_is_deleted(level->own)) { /* add_deletion() has its sign */
+            down->is_bad = true;
+            return;
+        }
+        if ((level->is_stuck || (level->is_down && is_disruption(judging))) && !state_is_deleted(level->own))
+            add_evidence(judging, level->since_us, level->until_us, unexplained);
+    }
+}
+
+/* Sign 1 for a pod that counts as serving: a container restarted at once, or a fold has its outages. */
+static void add_brief_failures(struct incidents *incidents, const struct noted_states *member,
+                               const struct noted_state *state)
+{
+    const struct failure exited = find_exit(state);
+    if (!exited.reason && state->folded_downs == 0)
+        return;
+    const struct member_down *down = member_down_from(member, state->since_us - 1);
+    struct sign sign = {
+        .time = {state->namespace, state->owner, state->folded_us ?: state->since_us, state->since_us},
+        .is_bad = true,
+        .is_down = state->folded_downs > 0,
+        .name = state->pod,
+        .reason = exited.reason ?: HISTORY_REASON_NOT_READY,
+        .exit_code = exited.exit_code};
+    if (down && down->since_us <= sign.time.since_us)
+        return;
+    CLEANUP_FREE char *text =
+        describe(&sign, exited.reason ? "restarted a container" : "went down repeatedly");
+    sign.text = text;
+    incidents_add_sign(incidents, sign);
+}
+
+/* Sign 5. */
+static void add_lost_volumes(struct incidents *incidents, const struct noted_state *state)
+{
+    for (size_t i = 0; i < state->volume_count; i++) {
+        if (!state->volumes[i].is_lost)
+            continue;
+        CLEANUP_FREE char *text = phrase_new_volume(&state->volumes[i]);
+        incidents_add_sign(incidents, (struct sign){.time = {state->namespace, state->owner, state->since_us,
+                                                             state->since_us},
+                                                    .name = state->pod,
+                                                    .reason = MEMBERS_VOLUME_LOST,
+                                                    .exit_code = MODEL_UNKNOWN,
+                                                    .text = text,
+                                                    .is_bad = true});
+    }
+}
+
+/* A workload that does not return was removed on purpose. */
+static void add_deletion(struct incidents *incidents, const struct workload *workload,
+                         const struct workload_down *down)
+{
+    if (down->kind != WORKLOAD_DELETED || !down->wanted_us ||
+        down->wanted_us - down->since_us > MEMBERS_RETURN_US)
+        return;
+    CLEANUP_FREE char *text = xasprintf("%s was deleted with its pods", workload->owner);
+    incidents_add_sign(
+        incidents,
+        (struct sign){.time = {workload->namespace, workload->owner, down->since_us, down->until_us},
+                      .well_us = levels_from(&workload->levels, down->since_us)->well_us,
+                      .bound = down->bound,
+                      .is_bad = true,
+                      .is_down = true,
+                      .name = owner_name(workload->owner),
+                      .reason = MEMBERS_WORKLOAD_DELETED,
+                      .exit_code = MODEL_UNKNOWN,
+                      .text = text});
+}
+
+static void add_member(struct incidents *incidents, const struct workload *workload,
+                       const struct noted_states *member)
+{
+    for (size_t i = 0; i < member->down_count; i++) {
+        const struct judging judging = {incidents, workload, &member->downs[i]};
+        releases_claim_outage(incidents, judging.down);
+        find_failures(&judging);
+        find_long_times(&judging);
+        find_unready_pods(&judging);
+    }
+    for (size_t i = 0; i < member->count; i++) {
+        add_brief_failures(incidents, member, &member->items[i]);
+        add_lost_volumes(incidents, &member->items[i]);
+    }
+}
+
+void signs_add_members(struct incidents *incidents)
+{
+    for (size_t i = 0; i < incidents->members.workload_count; i++) {
+        const struct workload *workload = &incidents->members.workloads[i];
+        for (size_t k = 0; k < workload->down_count; k++)
+            add_deletion(incidents, workload, &workload->downs[k]);
+        for (size_t k = 0; k < workload->member_count; k++)
+            add_member(incidents, workload, &workload->members[k]);
+    }
+}

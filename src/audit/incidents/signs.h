@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The five signs of an incident that the states of members show. deploy/docs/reference/postmortem.md lists
+ * them. */
+#pragma once
+
+#include "audit/incidents/incidents.h"
+
+/* The actions must be sorted. */
+void signs_add_members(struct incidents *incidents);
+/* Extends the sign of an error over this outage, which was under way at at_us. */
+void signs_cover_outage(const struct incidents *incidents, struct sign *sign,
+                        const struct model_outage *outage, int64_t at_us);

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reduces a member's states to whether it served, and says where a gap or a fold hides that. */
+#pragma once
+
+#include "audit/members/members.h"
+
+/* It lasts until the member's next one. */
+struct period {
+    int64_t since_us;
+    const struct noted_state *state;
+    size_t member; /* its index, or the number of members for the workload itself */
+    bool serves, is_desired;
+    bool is_hidden; /* `serves` is an assumption */
+    bool is_fold;   /* `state` is the one that ends the fold */
+};
+
+struct periods {
+    struct period *items;
+    size_t count;
+};
+
+/* Appends those of the member with this index, oldest first, and sets its downs. */
+void periods_add_member(struct periods *all, const struct members *members, struct workload *workload,
+                        size_t index);
+/* From when changes can be missing before a state that a list found. */
+int64_t periods_hidden_since_us(const struct members *members, const struct noted_state *found);
