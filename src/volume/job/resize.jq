@@ -51,6 +51,11 @@ def size:
           | if $nano == "too large" or less("340282366920938463463374607431768211455"; $nano) then {}
             else {nano: $nano, negative: (.sign == "-" and $nano != "0")} end
           end);
+# The API server spells 1.1Gi as 1181116006400m. Restores each such size in a message.
+def restore_units:
+    gsub("(?<![-.\\w])(?<milli>[0-9]{7,})m(?![-\\w])"; .milli as $milli
+        | [("Ti", "Gi", "Mi") as $unit | ($milli | tonumber) / pow(1024; binary[$unit]) | select(. == floor) | "\(. / 1000)\($unit)"]
+        | .[0] // "\($milli)m");
 # A size's bytes, rounded up, plus one: the smallest possible expansion.
 def one_more: .nano | shift(-9) | limbs | times(1; 1) | digits;
 
@@ -254,8 +259,9 @@ def judge($live; $all):
     (.lagging[]? | ["account", $who + "PVC \(.name) is smaller than its unchanged template, and is left alone: raise its request from \(.from) to \(.to) with `kubectl edit pvc`"]),
     (.skipped[]? | ["account", $who + "PVC \(.) is skipped: it has no labels from the selector, and no pod of this StatefulSet is known to mount it"]),
     (select(.outcome == "refused" or .outcome == "fault") | [.outcome, $who + .says[]]),
-    (.unbound[]? | ["unbound", $who + .]), (.infeasible[]? | ["infeasible", $who + .]), (.retrying[]? | ["retrying", $who + .])),
-  (map(select(.outcome == "grow" and .live.metadata.deletionTimestamp == null)) | map(.claims[]) | sort_by(.name)[] | ["claim", .name, .from, .to] + .patches),
+    (.unbound[]? | ["unbound", $who + .]), (.infeasible[]? | ["infeasible", $who + .]), (.retrying[]? | ["retrying", $who + .])
+    | map(restore_units)),
+  (map(select(.outcome == "grow" and .live.metadata.deletionTimestamp == null)) | map(.claims[]) | sort_by(.name)[] | ["claim", .name, (.from, .to | restore_units)] + .patches),
   (.[] | select(.outcome == "grow" and .live.metadata.deletionTimestamp == null) | ["protect"] + .unprotected[]),
   (.[] | select(.outcome == "grow") | .live.metadata.uid as $uid | $dependents[].items[]
     | select(.metadata.deletionTimestamp == null and any(.metadata.ownerReferences[]?; .uid == $uid))

@@ -287,7 +287,7 @@ wait_gone() { # name uid
             return 0
         fi
         [ "$waited" -lt "$timeout_seconds" ] ||
-            fail "StatefulSet $1 is still terminating after $timeout_seconds s, with finalizers: $(jq -r '.metadata.finalizers // [] | join(", ")' "$work/set"); the garbage collector removes the orphan finalizer: check kube-controller-manager and \`kubectl get apiservices\`; rerun to keep waiting"
+            fail "StatefulSet $1 is still terminating after $timeout_seconds s, with finalizers: $(jq -r '.metadata.finalizers // [] | join(", ")' "$work/set"); the garbage collector removes the orphan finalizer: check kube-controller-manager and \`kubectl get apiservices\`, and whether an admission rule rejects updates of the pods; do not remove the finalizer, because that deletes every pod; rerun to keep waiting"
         waited=$((waited + 1))
         sleep 1
     done

@@ -242,6 +242,8 @@ run_scenes() {
     expect "a quota without room is tried again" 1 "cannot request 2Gi (check ResourceQuotas" ""
     scene quota-full "$all"; FAKE_FAULTS=quota-full run_script "$shell"
     expect "a quota used up to the byte is no class" 1 "cannot be expanded to 2Gi" ""
+    scene fraction '.claims[0].spec.resources.requests.storage = "1181116006400m"'; run_script "$shell"
+    expect "a fraction is not printed in millibytes" 0 "PVC data-db-0: 1.1Gi -> 2Gi" "$BOTH delete db"
     scene forbidden "$all"; FAKE_FAULTS=forbidden run_script "$shell"
     expect "no permission to write claims" 1 "cannot be patched" ""
     scene flapping "$all"; FAKE_FAULTS=flapping run_script "$shell"

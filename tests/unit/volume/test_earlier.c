@@ -90,10 +90,18 @@ static void declared_sizes_exceed_only_a_manifest_that_lacks_them(void **state)
     }
 }
 
+static void the_warning_has_no_millibytes(void **state)
+{
+    (void)state;
+    CLEANUP_FREE char *warning = earlier_sizes_warning("data", "1Gi", "1181116006400m");
+    assert_non_null(strstr(warning, "it keeps 1.1Gi."));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_earlier_size_has_the_same_name_and_value),
+        cmocka_unit_test(the_warning_has_no_millibytes),
         cmocka_unit_test(a_size_is_added_once),
         cmocka_unit_test(a_long_list_loses_its_oldest_sizes),
         cmocka_unit_test(only_a_size_that_is_raised_becomes_an_earlier_one),
