@@ -39,6 +39,7 @@ enum { MEMBER_BRIEF_S = 2 };
 #define MEMBER_READY_US "ready_us" /* the last transition of Ready, in either direction */
 #define MEMBER_GATED "gated"       /* our readiness gate was closed when this state began */
 #define MEMBER_RELEASED "released" /* another controller has the pod, so its state is unknown */
+#define MEMBER_FORCED "forced"     /* deleted with a grace period of 0 before its kubelet had stopped it */
 #define MEMBER_CONTAINERS "containers"
 #define MEMBER_VOLUMES "volumes"
 
@@ -71,3 +72,12 @@ enum { MEMBER_BRIEF_S = 2 };
 #define MEMBER_PROBE "probe"     /* "startup", "liveness" or "readiness" */
 #define MEMBER_PHRASE "phrase"   /* one of a fixed list that the message had; also of an exit */
 #define MEMBER_MISSING "missing" /* Kind/name; also of a waiting container */
+
+/* Of a warning: an array of {phrase, nodes, first_us, last_us}. Of an evicted member: of {phrase}. They are
+ * apart from MEMBER_PHRASE, which 0.9 takes for a failed pull unless it is the scheduler's. */
+#define MEMBER_CAUSES "causes"
+#define MEMBER_NODES "nodes" /* how many the scheduler ruled out for this cause */
+
+/* In a `warnings` note: Normal Events, in the form of the warnings. 0.9 would call them Warning Events. */
+#define MEMBER_NORMAL "normal"
+#define MEMBER_BY "by" /* the component that evicts or preempts the pod */
