@@ -59,6 +59,8 @@ void audit_assume_live(struct audit *audit, const char *path);
  * --history-only, a hash of its Lease or else its journal. Only terms of one election take over from each
  * other. */
 uint64_t audit_election_of_term(const struct audit_journal *journal, int64_t seq);
+/* Whether that term, or any, recorded StatefulSets. */
+bool audit_term_records(const struct audit_journal *journal, int64_t seq);
 bool audit_records_statefulsets(const struct audit *audit);
 static inline bool audit_is_recorder(const struct audit_journal *journal, int64_t seq)
 {

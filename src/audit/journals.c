@@ -208,6 +208,12 @@ uint64_t audit_election_of_term(const struct audit_journal *journal, int64_t seq
     return (uint64_t)hash + 1;
 }
 
+bool audit_term_records(const struct audit_journal *journal, int64_t seq)
+{
+    CLEANUP_JSON cJSON *detail = journal->records_statefulsets ? read_recording(journal, seq) : NULL;
+    return detail != NULL;
+}
+
 static bool take_term(void *context, const struct journal_entry *epoch)
 {
     struct audit_journal *journal = context;

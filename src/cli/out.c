@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/out.h"
 
+#include "cli/escape.h"
 #include "cli/hint.h"
 
 #include <errno.h>
@@ -14,8 +15,43 @@ void out_init(struct out *out, int fd)
     *out = (struct out){.fd = fd, .text = BUF_INIT(OUT_TEXT_MAX)};
 }
 
+/* A color takes no room. */
+static size_t word_width(const char *word)
+{
+    size_t width = text_width(word);
+    for (const char *color = strchr(word, '\x1b'); color; color = strchr(color + 1, '\x1b'))
+        width -= MIN(width, strcspn(color, "m") + 1);
+    return width;
+}
+
+/* The rest of a line is indented a little more than its start. */
+static void wrap_lines(struct out *out)
+{
+    CLEANUP_FREE char *text = xstrdup(buf_text(&out->text));
+    buf_clear(&out->text);
+    size_t column = 0, indent = 0;
+    for (const char *at = text; *at;) {
+        size_t spaces = strspn(at, " "), length = strcspn(at + spaces, " \n");
+        CLEANUP_FREE char *word = xstrndup(at + spaces, length);
+        size_t width = word_width(word);
+        if (column == 0)
+            indent = spaces > 0 || strchr("-|", *at) ? spaces + 2 : 0;
+        at += spaces + length;
+        if (column > 0 && length > 0 && column + spaces + width > out->columns) {
+            buf_add_char(&out->text, '\n');
+            column = 0;
+            spaces = indent + width > out->columns ? 0 : indent;
+        }
+        buf_addf(&out->text, "%*s%s%s", (int)spaces, "", word, *at == '\n' ? "\n" : "");
+        column = *at == '\n' ? 0 : column + spaces + width;
+        at += *at == '\n';
+    }
+}
+
 static void write_all(struct out *out)
 {
+    if (out->columns > 0)
+        wrap_lines(out);
     const char *at = out->text.data;
     size_t left = out->text.length;
     while (left > 0 && !out->closed && out->problem == 0) {

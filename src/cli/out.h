@@ -10,6 +10,7 @@
 struct out {
     int fd;          /* borrowed */
     struct buf text; /* not yet written */
+    size_t columns;  /* if set, longer lines are broken between words */
     bool closed;     /* the reader went away */
     int problem;     /* errno of the first failure that is one; 0 */
 };

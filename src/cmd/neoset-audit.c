@@ -176,6 +176,7 @@ static int run_postmortem(struct audit *audit, const struct options *options,
                                          .is_markdown = is_preview || str_equal(format, "markdown"),
                                          .is_csv = str_equal(format, "csv"),
                                          .csv_directory = option_text(options, "csv")};
+    audit->out->columns = is_preview ? audit->look.columns : 0;
     int r = add_report(audit, options, request, err);
     if (r == 0)
         r = out_flush(audit->out, err);

@@ -19,7 +19,7 @@ pause_for 150
 check reports db Stalled NodeLost
 check not event_says RolloutFailed
 check images_are db app:v1 app:v1 app:v2
-check postmortem_says db "Node $node stopped responding"
+check postmortem_says db "[0-9] $node stopped responding"
 When the node returns
 behave db-2 ok
 Then the rollout completes in place

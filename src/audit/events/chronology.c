@@ -31,7 +31,7 @@ int chronology_begin(struct audit *audit, const struct audit_filter *scope, cons
     events_add_members(&ret->events, &incidents->members);
     int r = restarts_read(audit, scope, &ret->restarts, err);
     for (size_t i = 0; i < ret->restarts.count; i++)
-        events_add_restart(&ret->events, &ret->restarts.items[i]);
+        events_add_restart(&ret->events, &ret->restarts.items[i], &audit->look);
     return r;
 }
 

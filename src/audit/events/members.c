@@ -51,15 +51,20 @@ static void add_deletion(struct events *events, const struct workload *workload,
     struct event event = event_of(state, EVENT_POD_TERMINATING, EVENT_WARNING);
     if (str_equal(reason, MEMBERS_EVICTED)) {
         event.severity = old->volume_count > 0 && old->volumes->is_terminating ? EVENT_INFO : EVENT_WARNING;
-        events_add(events, event, "Pod %s was evicted from %s", old->pod, node);
+        events_tell(events, event, NULL, "was evicted from %s", node);
+    } else if (str_equal(reason, MEMBERS_PREEMPTED)) {
+        events_tell(events, event, " (" MEMBERS_PREEMPTED ")", "was preempted by the scheduler");
+    } else if (str_equal(reason, "DeletionByTaintManager")) {
+        events_tell(events, event, " (DeletionByTaintManager)",
+                    "was deleted by Kubernetes, for a taint of %s", node);
     } else if (strstr(reason, "By")) {
-        events_add(events, event, "Pod %s was deleted from %s (%s)", old->pod, node, reason);
+        events_tell(events, event, NULL, "was deleted from %s (%s)", node, reason);
     } else if (state->is_update) {
         event.type = EVENT_POD_DELETED;
         event.severity = EVENT_INFO;
-        events_add(events, event, "Pod %s was deleted by Kubernetes for a rolling update", old->pod);
+        events_tell(events, event, NULL, "was deleted by Kubernetes for a rolling update");
     } else {
-        events_add(events, event, "Pod %s was deleted%s", old->pod, deleter_text(workload, state));
+        events_tell(events, event, NULL, "was deleted%s", deleter_text(workload, state));
     }
 }
 
@@ -73,8 +78,8 @@ static void add_removal(struct events *events, const struct noted_state *state)
     struct event event = event_of(state, EVENT_POD_GONE, EVENT_INFO);
     event_set_duration(&event, state->since_us - first->since_us, BOUND_EXACT);
     if (event.duration_us >= LONG_TERMINATION_US)
-        events_add(events, event, "Pod %s was gone, after terminating for %s", state->pod,
-                   phrase_duration(event.duration_us, event.bound).text);
+        events_tell(events, event, NULL, "was gone, after terminating for %s",
+                    phrase_duration(event.duration_us, event.bound).text);
 }
 
 static void add_container(struct events *events, const struct noted_state *state,
@@ -84,30 +89,30 @@ static void add_container(struct events *events, const struct noted_state *state
     struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
     event.until_us = event.at_us;
     if (container->missing && !(old && str_equal(old->missing, container->missing)))
-        events_add(events, event, "Pod %s needed %s, which was missing", state->pod, container->missing);
+        events_tell(events, event, NULL, "needed %s, which was missing", container->missing);
     if (container->failures == 0)
         return;
     event = event_of(state, EVENT_CONTAINER_EXITED, EVENT_WARNING);
     event.count = container->failures;
     if (container->finished_us && event.at_us - container->finished_us > SLACK_US)
         event.at_us = MAX(container->finished_us, state->previous ? state->previous->since_us : 0);
-    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
-    buf_addf(&text, "Pod %s exited", state->pod);
+    event.image = container->image;
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX), details = BUF_INIT(SIZE_MAX);
     if (container->exit_code != MODEL_UNKNOWN)
         buf_addf(&text, " with code %d", container->exit_code);
     if (container->exit_code != 0 && !str_equal(container->exit_reason ?: "Error", "Error"))
         buf_addf(&text, " (%s)", container->exit_reason);
     if (state->container_count > 1)
         buf_addf(&text, " in container %s", container->name);
-    buf_addf(&text, " on %s", container->image);
+
     if (container->exit_phrase)
-        buf_addf(&text, ", reporting %s", container->exit_phrase);
+        buf_addf(&text, ", reporting %s,", container->exit_phrase);
     if (container->started_us > 0 && container->finished_us > container->started_us)
-        buf_addf(&text, ". It had run for %s",
+        buf_addf(&details, ". It had run for %s",
                  phrase_duration(container->finished_us - container->started_us, BOUND_EXACT).text);
     if (event.count > 1)
-        buf_addf(&text, ". This was the last of %d exits since its previous row", event.count);
-    events_add(events, event, "%s", buf_text(&text));
+        buf_addf(&details, ". This was the last of %d exits since its previous row", event.count);
+    events_tell(events, event, buf_text(&details), "exited%s on", buf_text(&text));
 }
 
 static bool cannot_start(const struct member_container *container)
@@ -136,10 +141,9 @@ static void add_waiting_containers(struct events *events, const struct noted_sta
     struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
     event.until_us = event.at_us;
     if (started && waiting > 0)
-        events_add(events, event, "Pod %s started container %s, but still not %s", state->pod, started,
-                   buf_text(&names));
+        events_tell(events, event, NULL, "started container %s, but still not %s", started, buf_text(&names));
     else if (waiting > MAX(waited, 1))
-        events_add(events, event, "Pod %s could not start container %s", state->pod, buf_text(&names));
+        events_tell(events, event, NULL, "could not start container %s", buf_text(&names));
 }
 
 static void add_volumes(struct events *events, const struct noted_state *state)
@@ -152,9 +156,9 @@ static void add_volumes(struct events *events, const struct noted_state *state)
         event.name = old->claim;
         /* A PVC also leaves the notes with its claim template. */
         if (!old->is_terminating && now && (now->is_terminating || !str_equal(old->uid, now->uid)))
-            events_add(events, event, "PVC %s was deleted", old->claim);
+            events_tell(events, event, NULL, "was deleted");
         else if (!old->is_terminating && !now && !state->uid)
-            events_add(events, event, "PVC %s was gone", old->claim);
+            events_tell(events, event, NULL, "was gone");
     }
     for (size_t i = 0; i < state->volume_count; i++) {
         const struct member_volume *volume = &state->volumes[i];
@@ -163,11 +167,13 @@ static void add_volumes(struct events *events, const struct noted_state *state)
         event_set_problem(&event, volume->is_lost ? EVENT_ERROR : EVENT_INFO,
                           volume->is_lost ? MEMBERS_VOLUME_LOST : NULL);
         if (volume->grew_from)
-            events_add(events, event, "PVC %s was expanded from %s to %s", volume->claim, volume->grew_from,
-                       volume->capacity);
+            events_tell(events, event, NULL, "was expanded from %s to %s", volume->grew_from,
+                        volume->capacity);
         if (!volume->replaces)
             continue;
         CLEANUP_FREE char *text = phrase_new_volume(volume);
+        event.verb = str_equal(volume->volume, volume->replaces->volume) ? "was bound to its old volume again"
+                                                                         : "was bound to another volume";
         events_add(events, event, "%s", text);
     }
 }
@@ -187,9 +193,9 @@ static void add_member(struct events *events, const struct workload *workload,
         bool is_new = !state_has_older_pod(state);
         struct event placed = event_of(state, EVENT_POD_SCHEDULED, EVENT_INFO);
         placed.at_us = state_placed_us(state);
+        placed.image = state_image(state);
         if (is_new && state->node && !(old && old->node && str_equal(old->uid, state->uid)))
-            events_add(events, placed, "Pod %s was placed on %s with %s", state->pod, state->node,
-                       state_image(state));
+            events_tell(events, placed, NULL, "was placed on %s with", state->node);
         for (size_t i = 0; i < state->container_count; i++)
             add_container(events, state, &state->containers[i]);
         add_waiting_containers(events, state);
@@ -197,8 +203,7 @@ static void add_member(struct events *events, const struct workload *workload,
         if (is_new && state->is_ready && served != old &&
             (served ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL
                     : !is_older))
-            events_add(events, event_of(state, EVENT_POD_READY, EVENT_INFO), "Pod %s became Ready",
-                       state->pod);
+            events_tell(events, event_of(state, EVENT_POD_READY, EVENT_INFO), NULL, "became Ready");
         served = state->is_ready ? state : served;
     }
 }
@@ -240,14 +245,16 @@ static void add_warning(struct events *events, const struct member_warning *warn
                                 .kind = "Pod",
                                 .name = warning->pod,
                                 .warning = warning};
-    const char *attempt = str_equal(warning->reason, "FailedScheduling") ? "be scheduled" : "pull an image";
+    const char *attempt = str_equal(warning->reason, "FailedScheduling") ? "be scheduled" : "pull its image";
     CLEANUP_FREE char *what = warning->probe     ? xasprintf("failed its %s probe", warning->probe)
                               : warning->missing ? xasprintf("needed %s, which was missing", warning->missing)
-                              : warning->phrase  ? xasprintf("could not %s (%s)", attempt, warning->phrase)
+                              : warning->phrase  ? xasprintf("could not %s: %s", attempt, warning->phrase)
                                                  : xasprintf("had the Warning Event %s", warning->reason);
-    events_add(events, event, "Pod %s %s. Kubernetes reported %s%s%s at least %s", warning->pod, what,
-               warning->reason, warning->container ? " for container " : "", warning->container ?: "",
-               warning->count == 1 ? "once" : phrase_count((size_t)warning->count, "time").text);
+    CLEANUP_FREE char *details =
+        xasprintf(". Kubernetes reported %s%s%s at least %s", warning->reason,
+                  warning->container ? " for container " : "", warning->container ?: "",
+                  warning->count == 1 ? "once" : phrase_count((size_t)warning->count, "time").text);
+    events_tell(events, event, details, "%s", what);
 }
 
 void events_add_members(struct events *events, const struct members *members)

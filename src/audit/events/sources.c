@@ -266,6 +266,11 @@ void events_add_outage(struct events *events, const struct model_outage *outage,
             buf_addf(&text, " after %s", lasted.text);
         event_set_duration(&event, outage->up_us - outage->down_us, outage->bound);
     }
+    /* The reason of an outage can be from much later than its start, and the pod's states have it. */
+    CLEANUP_FREE char *verb = phrase_outage_verb(outage, members);
+    event.verb = !members_cover(members, outage)               ? verb
+                 : outage->bound & BOUND_AT_LEAST && ready < 0 ? "was not Ready"
+                                                               : "stopped being Ready";
     events_add(events, event, "%s%s", start, buf_text(&text));
     if (outage->is_open)
         return;
@@ -274,6 +279,7 @@ void events_add_outage(struct events *events, const struct model_outage *outage,
     event_set_duration(&event, outage->up_us - outage->down_us, outage->bound);
     if (outage->is_removed)
         event.type = EVENT_POD_REMOVED;
+    event.verb = outage->is_removed ? "was no longer desired" : "became Ready";
     events_add(events, event, "Pod %s %s %s", outage->pod,
                outage->is_removed ? "was no longer desired, and had been down for" : "was Ready again after",
                lasted.text);
@@ -353,7 +359,7 @@ void events_add_notice(struct events *events, const struct model_notice *notice)
                notice->reason, phrase_duration(event.duration_us, event.bound).text);
 }
 
-void events_add_restart(struct events *events, const struct restart *restart)
+void events_add_restart(struct events *events, const struct restart *restart, const struct sheet_look *look)
 {
     struct event event = {.type = EVENT_LEADER_CHANGED,
                           .severity = str_equal(restart->how, "stopped") ? EVENT_INFO : EVENT_WARNING,
@@ -366,6 +372,16 @@ void events_add_restart(struct events *events, const struct restart *restart)
     }
     event_set_duration(&event, restart->until_us - restart->since_us, restart->bound);
     bool is_same = str_equal(restart->previous, restart->next);
+    if (restart->is_of_recorder && is_same) {
+        char since[40] = "", until[40] = "";
+        sheet_format_time(look, restart->since_us, since);
+        sheet_format_time(look, restart->until_us, until);
+        const int day = sizeof "2026-11-30", skipped = strncmp(since, until, (size_t)day) == 0 ? day : 0;
+        events_add(events, event, "Nothing was recorded from %.*s to %.*s: the recorder %s",
+                   day + 8 - skipped, since + skipped, day + 8 - skipped, until + skipped,
+                   restart_how_text(restart));
+        return;
+    }
     const char *verb = !is_same ? " took over" : strstr(restart->how, "Lease") ? "led again" : "restarted";
     events_add(events, event, "%s %s %s, and %s%s after %s without a leader", role, restart->previous,
                restart_how_text(restart), is_same ? "" : restart->next, verb,

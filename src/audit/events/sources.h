@@ -23,7 +23,7 @@ void events_add_primary(struct events *events, const struct model_outage *change
                         const struct hook_attempts *hooks);
 void events_add_notice(struct events *events, const struct model_notice *notice);
 void events_add_members(struct events *events, const struct members *members);
-void events_add_restart(struct events *events, const struct restart *restart);
+void events_add_restart(struct events *events, const struct restart *restart, const struct sheet_look *look);
 
 /* The operation's later activities follow `step`, up to `end`. */
 void events_add_step(struct events *events, const struct model_operation *operation,

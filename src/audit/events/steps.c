@@ -108,8 +108,8 @@ static void add_expansion(struct events *events, const struct model_operation *o
     struct event event = event_of_entry(operation, EVENT_PVC_EXPANDED, step->begin);
     event.at_us = note ? note->at_us : operation->record.ended_us;
     event_set_duration(&event, event.at_us - step->begin->at_us, is_exact ? BOUND_EXACT : BOUND_AT_MOST);
-    events_add(events, event, "PVC %s reached %s after %s", event.name, note ? note->message : "its size",
-               phrase_duration(event.duration_us, event.bound).text);
+    events_tell(events, event, NULL, "reached %s after %s", note ? note->message : "its size",
+                phrase_duration(event.duration_us, event.bound).text);
 }
 
 static void add_effect(struct events *events, const struct model_operation *operation,
@@ -126,15 +126,20 @@ static void add_effect(struct events *events, const struct model_operation *oper
     if (rule->type == EVENT_PVC_CREATED && str_equal(record->kind, "repair")) {
         event.type = EVENT_PVC_RECREATED;
         event.severity = EVENT_WARNING;
-        events_add(events, event, "PVC %s had been deleted, so its pod got a new one", event.name);
+        events_tell(events, event, NULL, "had been deleted, so its pod got a new one");
         return;
     }
     event.awaits_scale_down = rule->type == EVENT_PVC_DELETED && !operation->actor;
     if (rule->type == EVENT_PVC_DELETED || entry_has_fingerprint(step->begin, "repair"))
         event.severity = EVENT_WARNING;
     CLEANUP_FREE char *reason = rule->has_reason ? phrase_reason(step->begin) : NULL;
-    events_add(events, event, "%s %s %s%s", str_equal(event.kind, PVC) ? "PVC" : event.kind, event.name,
-               rule->text, text_or(reason, ""));
+    CLEANUP_FREE char *prose = phrase_images_in(text_or(reason, ""));
+    bool names_writer = rule->type == EVENT_POD_DELETED && rule->kind == STEP_DELETE && writer;
+    CLEANUP_FREE char *verb =
+        xasprintf("%s%s%s%s", rule->text, names_writer ? " by " : "", names_writer ? writer : "", prose);
+    event.verb = verb;
+    events_add(events, event, "%s %s %s%s", event_kind_text(&event), event.name, rule->text,
+               text_or(reason, ""));
     if (rule->type == EVENT_PVC_EXPANDING)
         add_expansion(events, operation, step);
 }

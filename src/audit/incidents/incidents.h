@@ -45,6 +45,7 @@ struct action {
     int64_t number, restores; /* of its revision, and what that was before an undo; or 0 */
     const char *failure;      /* why it failed, or the reason of the incident that followed it */
     int64_t failed_us;
+    bool has_recovered;                          /* from that, without another release */
     const char *retry_subject, *retry_predicate; /* of an undo, in case that it is no rollback */
     struct model_part edit; /* the undo that began this rollout, or the delete before this recreation */
     struct model_hold hold;

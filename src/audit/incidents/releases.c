@@ -77,7 +77,8 @@ static const struct action *find_restored(const struct incidents *incidents, con
 /* In doubt, it had. */
 static bool had_worked(const struct action *release)
 {
-    if (release->is_undo || (release->failure && release->failed_us - release->time.until_us >= WORKED_US))
+    if (release->is_undo || release->has_recovered ||
+        (release->failure && release->failed_us - release->time.until_us >= WORKED_US))
         return true;
     return release->is_found || (!release->failure && !str_equal(release->outcome, "superseded"));
 }
@@ -88,6 +89,11 @@ static void take_incident(struct incidents *incidents, const struct incident *in
     const struct sign *first = incident->signs;
     struct action *rollout =
         incident->rollout ? &incidents->actions[incident->rollout - incidents->actions] : NULL;
+    bool is_replaced = incident->next && incident->next->is_release;
+    for (size_t i = 0; i < incident->action_count; i++)
+        is_replaced |= incident->actions[i].is_release;
+    if (rollout && incident->has_end && !is_replaced && str_equal(rollout->outcome, "completed"))
+        rollout->has_recovered = true;
     if (!rollout || rollout->failure || kubelet_reason_is_disruption(first->reason) ||
         str_equal(first->reason, MEMBERS_VOLUME_LOST) || str_equal(first->reason, MEMBERS_WORKLOAD_DELETED) ||
         str_equal(first->reason, HISTORY_REASON_DELETED) ||

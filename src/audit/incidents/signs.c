@@ -2,6 +2,7 @@
 #include "audit/incidents/signs.h"
 
 #include "audit/incidents/releases.h"
+#include "audit/members/periods.h"
 #include "audit/model/wording.h"
 #include "journal/history.h"
 
@@ -158,9 +159,10 @@ static void find_failures(const struct judging *judging)
             add_evidence(judging, state->since_us, state->since_us, exited);
         if (error.reason)
             add_evidence(judging, state->since_us, state->until_us, error);
-        if (!str_equal(state->reason, "Unschedulable") || (!state->is_open && state[1].is_found))
+        if (!str_equal(state->reason, "Unschedulable"))
             pending_us = state->until_us;
-        else if (state->until_us - pending_us >= PLANNED_OUTAGE_MAX_US)
+        else if (periods_seen_until_us(&judging->incidents->members, state) - pending_us >=
+                 PLANNED_OUTAGE_MAX_US)
             add_evidence(judging, pending_us, state->until_us,
                          (struct failure){state->reason, MODEL_UNKNOWN, NULL});
     }
@@ -180,10 +182,12 @@ static void find_unready_pods(const struct judging *judging)
         tried_us += state->until_us - MAX(state->since_us, down->since_us);
         if (state_runs_same(state, state + 1) && !state[1].is_terminating)
             continue;
-        const struct ready_level *level = levels_from(&judging->workload->levels, state->until_us - 1);
+        const struct ready_level *level =
+            levels_from(&judging->workload->levels, MIN(state->until_us, down->until_us) - 1);
         /* An autoscaler can stop a pod during its first start. In a gap, the pod can have been Ready. */
         bool was_stopped = down->is_removed && down->until_us <= state->until_us + MEMBERS_SLACK_US;
-        if (tried_us >= CHANCE_US && level && level->is_unwell && !state[1].is_found &&
+        if (tried_us >= CHANCE_US && level && level->is_unwell &&
+            (!state[1].is_found || state[1].ready_us == state->ready_us) &&
             (down->is_outage || !was_stopped)) {
             CLEANUP_FREE char *text = xasprintf("%s was still not Ready after %s", state->pod,
                                                 phrase_duration(tried_us, BOUND_EXACT).text);
@@ -272,18 +276,23 @@ static void add_deletion(struct incidents *incidents, const struct workload *wor
     if (down->kind != WORKLOAD_DELETED || !down->wanted_us ||
         down->wanted_us - down->since_us > MEMBERS_RETURN_US)
         return;
+    /* With its namespace, a workload loses its pods first. */
+    bool was_down = down > workload->downs && down[-1].kind == WORKLOAD_FAILED &&
+                    down[-1].until_us == down->since_us && !down[-1].has_recovered &&
+                    down->since_us - down[-1].since_us < PLANNED_OUTAGE_MAX_US;
+    /* If a pod had failed by then, its sign comes first. */
+    int64_t since_us = was_down ? MIN(down[-1].since_us + US_PER_MS, down->since_us) : down->since_us;
     CLEANUP_FREE char *text = xasprintf("%s was deleted with its pods", workload->owner);
-    incidents_add_sign(
-        incidents,
-        (struct sign){.time = {workload->namespace, workload->owner, down->since_us, down->until_us},
-                      .well_us = levels_from(&workload->levels, down->since_us)->well_us,
-                      .bound = down->bound,
-                      .is_bad = true,
-                      .is_down = true,
-                      .name = owner_name(workload->owner),
-                      .reason = MEMBERS_WORKLOAD_DELETED,
-                      .exit_code = MODEL_UNKNOWN,
-                      .text = text});
+    incidents_add_sign(incidents,
+                       (struct sign){.time = {workload->namespace, workload->owner, since_us, down->until_us},
+                                     .well_us = levels_from(&workload->levels, down->since_us)->well_us,
+                                     .bound = down->bound,
+                                     .is_bad = true,
+                                     .is_down = true,
+                                     .name = owner_name(workload->owner),
+                                     .reason = MEMBERS_WORKLOAD_DELETED,
+                                     .exit_code = MODEL_UNKNOWN,
+                                     .text = text});
 }
 
 static void add_member(struct incidents *incidents, const struct workload *workload,

@@ -237,6 +237,14 @@ static inline const char *state_image(const struct noted_state *state)
     return state->container_count > 0 ? state->containers->image : "an unknown image";
 }
 
+static inline bool state_has_failure(const struct noted_state *state)
+{
+    for (size_t i = 0; i < state->container_count; i++)
+        if (state->containers[i].failures > 0)
+            return true;
+    return false;
+}
+
 static inline bool state_is_deleted(const struct noted_state *state)
 {
     return !state->uid || state->is_terminating;

@@ -25,3 +25,10 @@ void periods_add_member(struct periods *all, const struct members *members, stru
                         size_t index);
 /* From when changes can be missing before a state that a list found. */
 int64_t periods_hidden_since_us(const struct members *members, const struct noted_state *found);
+
+static inline int64_t periods_seen_until_us(const struct members *members, const struct noted_state *state)
+{
+    return !state->is_open && state[1].is_found
+               ? MIN(periods_hidden_since_us(members, state + 1), state->until_us)
+               : state->until_us;
+}

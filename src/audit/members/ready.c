@@ -104,6 +104,8 @@ static void take_period(struct sweep *sweep, const struct period *period)
     sweep->has_rise |= rises;
     if (period->state->is_retired && state_is_deleted(period->state))
         sweep->most = 0;
+    else if (period->state->desired > 0) /* a replica that is added later is new again */
+        sweep->most = MIN(sweep->most, period->state->desired);
     else if (period->serves && sweep->up > sweep->most && (rises || period->state->is_found) &&
              !is_handover(sweep, period))
         sweep->most = sweep->up;

@@ -96,6 +96,10 @@ struct event {
     const struct member_warning *warning; /* or the Warning Event that it is */
     const struct workload_time *incident; /* see incidents_find() */
     int count;                            /* of the exits that it stands for */
+    bool has_exit;                        /* of a trouble */
+    /* What its target did, for prose: "was placed on node-1 with", and then `image`, if it has one. Without a
+     * verb, prose has `fact`, or else the message. */
+    const char *verb, *image, *fact;
     /* Its row in a postmortem's table of errors, if label is set. Without detail, the row has the message. */
     const char *label, *detail;
     enum sheet_tone tone;
@@ -106,6 +110,10 @@ struct event {
 /* Appends a copy that owns its strings. */
 void events_add(struct events *events, struct event event, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* The same for an event of a pod or a PVC. The format gives its verb. Its message is the target, the verb,
+ * the image and `details`, which may be NULL. */
+void events_tell(struct events *events, struct event event, const char *details, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 void events_done(struct events *events);
 
 /* These prepare an event for events_add(). The first has the operation's object as its target. */
@@ -115,6 +123,11 @@ struct event event_of_entry(const struct model_operation *operation, enum event_
 void event_set_duration(struct event *event, int64_t duration_us, enum model_bound bound);
 /* Also puts it into the table of errors. */
 void event_set_problem(struct event *event, enum event_severity severity, const char *label);
+
+static inline const char *event_kind_text(const struct event *event)
+{
+    return str_equal(event->kind, "PersistentVolumeClaim") ? "PVC" : event->kind;
+}
 
 static inline const char *event_detail(const struct event *event)
 {

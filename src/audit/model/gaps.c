@@ -141,6 +141,8 @@ static int report_missing(const struct search *search, const struct term *before
         int r = journal_read_entries(before->journal->reader, &last, take_time, &gap.since_us, err);
         if (r < 0)
             return r;
+        if (!after)
+            gap.since_us = MAX(gap.since_us, before->journal->watched_us);
         sheet_format_time(&search->audit->look, gap.since_us, since);
     }
     if (after)
@@ -190,9 +192,18 @@ static int64_t find_end_us(const struct search *search, const char *kind)
     int64_t last_us = 0;
     for (size_t i = 0; i < search->count; i++) {
         const struct audit_journal *journal = search->terms[i].journal;
+        const struct term *term = &search->terms[i];
+        bool records_statefulsets =
+            term->is_pruned ? journal->records_statefulsets : audit_term_records(journal, term->seq);
         if (journal->is_neosetctl ||
-            (str_equal(kind, "NeoSet") ? search->terms[i].election != 0 : !journal->records_statefulsets))
+            (str_equal(kind, "NeoSet") ? term->election != 0 : !records_statefulsets))
             continue;
+        if (term->last_seq) { /* the next term can have other flags */
+            int64_t ended_us = 0;
+            (void)journal_read_entry(journal->reader, term->last_seq, take_time, &ended_us, NULL);
+            last_us = MAX(last_us, ended_us);
+            continue;
+        }
         last_us = MAX(last_us, MAX(journal->meta->head_at_us, journal->watched_us));
         if (journal->meta->lives && (!journal->watched_us || search->audit->now_us - last_us < SILENT_US))
             return 0;

@@ -7,6 +7,7 @@
 #include "audit/model/verdict.h"
 #include "audit/model/wording.h"
 #include "journal/history.h"
+#include "kube/kubelet_reason.h"
 
 /* A pod or an afterUpdate hook that had less time when its rollout was replaced may just have been starting.
  */
@@ -43,7 +44,7 @@ void trouble_add_entry(struct model_operation *operation, const struct audit_jou
         event.actor = MODEL_CONTROLLER;
         event_set_problem(&event, EVENT_WARNING, "pod recreated");
         CLEANUP_FREE char *reason = phrase_reason(entry);
-        events_add(&operation->events, event, "Pod %s was deleted after a failure%s", event.name, reason);
+        events_tell(&operation->events, event, NULL, "was deleted after a failure%s", reason);
         return;
     }
     event.detail = text_or(operation->failure, "");
@@ -78,6 +79,19 @@ static bool is_disruption(const char *reason)
            str_equal(reason, HISTORY_REASON_NO_LEADER) || str_equal(reason, HISTORY_REASON_NODE_LOST);
 }
 
+static char *trouble_verb(const struct model_trouble *trouble, const char *detail)
+{
+    if (trouble->message || trouble->node)
+        return NULL;
+    if (kubelet_reason_is_pull(trouble->reason))
+        return xstrdup("could not pull its image");
+    if (str_equal(trouble->reason, "Unschedulable"))
+        return xstrdup("could not be scheduled");
+    if (str_starts_with(trouble->reason, "Evict"))
+        return xstrdup("was evicted");
+    return xasprintf(*detail ? "had %s: %s" : "had %s%s", trouble->reason, detail);
+}
+
 void trouble_add_note(struct events *events, const struct model_trouble *trouble,
                       const struct model_operation *operation)
 {
@@ -101,6 +115,12 @@ void trouble_add_note(struct events *events, const struct model_trouble *trouble
     if (trouble->exit_code != MODEL_UNKNOWN)
         buf_addf(&detail, "%sexit code %d", detail.length ? ", " : "", trouble->exit_code);
     bool is_normal = operation && only_awaited_volumes(operation);
+    CLEANUP_FREE char *verb = trouble_verb(trouble, buf_text(&detail));
+    CLEANUP_FREE char *fact =
+        trouble->node ? xasprintf("%s stopped responding", trouble->node)
+        : trouble->message
+            ? xasprintf("Stalled, %.*s", phrase_fact_length(trouble->message), trouble->message)
+            : NULL;
     struct event event = {.type = trouble->message ? EVENT_STALLED : EVENT_TROUBLE,
                           .severity = is_normal                        ? EVENT_INFO
                                       : is_disruption(trouble->reason) ? EVENT_WARNING
@@ -113,6 +133,9 @@ void trouble_add_note(struct events *events, const struct model_trouble *trouble
                           .name = trouble->name,
                           .operation = operation ? operation->parts[0] : trouble->operation,
                           .journal = trouble->operation.journal,
+                          .verb = verb,
+                          .fact = fact,
+                          .has_exit = trouble->exit_code != MODEL_UNKNOWN,
                           .label = trouble->reason,
                           .detail = buf_text(&detail),
                           .tone = is_normal ? TONE_WARN : TONE_BAD};

@@ -11,6 +11,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+/* Prose shortens a longer image. */
+enum { IMAGE_BYTES_MAX = 30 };
+
 struct phrase phrase_duration(int64_t duration_us, enum model_bound bound)
 {
     struct phrase phrase;
@@ -30,6 +33,37 @@ char *phrase_change(const char *from, const char *to)
     if (!from || !*from || str_equal(from, to))
         return xstrdup(text_or(to, ""));
     return xasprintf("%s → %s", from, text_or(to, "(none)"));
+}
+
+int phrase_fact_length(const char *text)
+{
+    const char *rest = strstr(text, ". ");
+    return (int)(rest ? (size_t)(rest - text) : strlen(text) - str_ends_with(text, "."));
+}
+
+char *phrase_image(const char *image)
+{
+    return strlen(image) > IMAGE_BYTES_MAX ? short_versions(image) : xstrdup(image);
+}
+
+char *phrase_images_in(const char *text)
+{
+    const char *arrow = strstr(text, " -> ");
+    CLEANUP_FREE char *brief = arrow && strcspn(arrow + strlen(" -> "), " ,") > IMAGE_BYTES_MAX
+                                   ? short_images_in(text)
+                                   : xstrdup(text);
+    arrow = strstr(brief, " -> ");
+    return arrow ? xasprintf("%.*s → %s", (int)(arrow - brief), brief, arrow + strlen(" -> ")) : STEAL(brief);
+}
+
+static char *image_change(const char *from, const char *to)
+{
+    if (!from || MAX(strlen(from), strlen(to)) <= IMAGE_BYTES_MAX)
+        return phrase_change(from, to);
+    size_t host = strcspn(to, "/");
+    bool is_elsewhere = to[host] && strcspn(to, ".:") < host && strncmp(from, to, host + 1) != 0;
+    CLEANUP_FREE char *change = short_image_change(from, to), *prose = phrase_images_in(change);
+    return xasprintf("%s%s", prose, is_elsewhere ? ", from another registry" : "");
 }
 
 /* A value that equals Kubernetes' default is stored as if it were not set. */
@@ -293,16 +327,10 @@ static bool has_successors_reason(const struct model_outage *outage, const struc
     return false;
 }
 
-char *phrase_outage(const struct model_outage *outage, const struct members *members)
+char *phrase_outage_verb(const struct model_outage *outage, const struct members *members)
 {
-    if (outage->is_overlap)
-        return xasprintf("There were too many primaries: %s", text_or(outage->to, "unknown pods"));
-    const char *pod = outage->is_failover ? text_or(outage->from, "(unknown)") : outage->pod;
-    if (outage->is_failover && !model_primary_went_down(outage))
-        return xasprintf("Pod %s %s", pod,
-                         outage->reason ? "lost the primary's label" : "was no longer the primary");
     struct buf text = BUF_INIT(SIZE_MAX);
-    buf_addf(&text, "Pod %s went down", pod);
+    buf_add_text(&text, "went down");
     if (outage->node)
         buf_addf(&text, " on node %s", outage->node);
     if (outage->reason)
@@ -312,6 +340,18 @@ char *phrase_outage(const struct model_outage *outage, const struct members *mem
     if (outage->exit_code != MODEL_UNKNOWN)
         buf_addf(&text, " (exit code %d)", outage->exit_code);
     return buf_take(&text);
+}
+
+char *phrase_outage(const struct model_outage *outage, const struct members *members)
+{
+    if (outage->is_overlap)
+        return xasprintf("There were too many primaries: %s", text_or(outage->to, "unknown pods"));
+    const char *pod = outage->is_failover ? text_or(outage->from, "(unknown)") : outage->pod;
+    if (outage->is_failover && !model_primary_went_down(outage))
+        return xasprintf("Pod %s %s", pod,
+                         outage->reason ? "lost the primary's label" : "was no longer the primary");
+    CLEANUP_FREE char *verb = phrase_outage_verb(outage, members);
+    return xasprintf("Pod %s %s", pod, verb);
 }
 
 char *phrase_changes(const struct model_operation *operation)
@@ -368,7 +408,7 @@ static char *release_action(const struct model_operation *operation, bool is_und
     const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES), *image = find_image_change(operation);
     bool is_only_image = image && cJSON_GetArraySize(fields) == 1;
     CLEANUP_FREE char *what = is_only_image
-                                  ? phrase_change(json_str(image, HISTORY_FROM), json_str(image, HISTORY_TO))
+                                  ? image_change(json_str(image, HISTORY_FROM), json_str(image, HISTORY_TO))
                                   : phrase_changes(operation);
     if (!is_undo && cJSON_GetArraySize(fields) == 1 && strstr(what, NEOSET_RESTARTED_AT))
         return xasprintf("requested a restart of %s", operation->record.name);

@@ -15,6 +15,12 @@ struct phrase phrase_duration(int64_t duration_us, enum model_bound bound);
 struct phrase phrase_count(size_t count, const char *noun);
 /* "mysql:8.0 → mysql:8.1", or "" without either. The caller's. */
 char *phrase_change(const char *from, const char *to);
+/* An image, and the reason of a step, for prose: of a long image, only the part that differs. The caller's.
+ */
+char *phrase_image(const char *image);
+char *phrase_images_in(const char *text);
+/* Of a stored message's first sentence. The others are details, or advice that was for that moment. */
+int phrase_fact_length(const char *text);
 /* One of an operation's changed fields, without its values if they equal `known`. The caller's. */
 char *phrase_field(const cJSON *field, const char *known);
 
@@ -55,6 +61,7 @@ char *phrase_who(const char *user, const char *actor);
 /* How an outage, a failover or an overlap began: "Pod db-0 went down on node a: Error (exit code 1)". The
  * caller frees it. members may be NULL. */
 char *phrase_outage(const struct model_outage *outage, const struct members *members);
+char *phrase_outage_verb(const struct model_outage *outage, const struct members *members);
 /* A repair also completes when a rollout takes its pod over. Returns that pod, or NULL. */
 const char *repair_left_down(const struct model_operation *operation);
 /* All changed fields, or else the short change. The caller frees it. */

@@ -4,7 +4,6 @@
  * "after", and never "because". */
 #include "audit/postmortem/moments.h"
 #include "journal/history.h"
-#include "kube/kubelet_reason.h"
 
 enum { FAILURES_SHOWN = 3 };
 /* An outage and the state of its pod are dated separately. */
@@ -74,9 +73,10 @@ static void say_successor(struct document *document, const char *subject, const 
         document_text(document, "%s was updated in place to ", subject);
     else
         document_text(document, "%s was recreated on %s with ", subject, successor->node);
+    CLEANUP_FREE char *image = phrase_image(state_image(successor));
     bool has_new_image = !str_equal(state_image(healthy), state_image(successor));
     document_text(document, "%s. ",
-                  has_new_image                                       ? state_image(successor)
+                  has_new_image                                       ? image
                   : str_equal(healthy->revision, successor->revision) ? "the same template"
                                                                       : "a changed template");
 }
@@ -85,21 +85,14 @@ static void say_failures(struct document *document, const struct incident *incid
                          const struct moments *moments, const struct noted_state *successor,
                          const struct noted_state *healthy)
 {
-    bool has_told_pull = false;
+
     for (size_t i = 0, shown = 0; i < moments->count && shown < FAILURES_SHOWN; i++) {
         const struct moment *moment = &moments->items[i];
         const struct event *event = moment->event;
-        bool is_trouble = event->type == EVENT_TROUBLE &&
-                          !str_equal(event->label, HISTORY_REASON_NODE_LOST) &&
+        bool is_trouble = event->type == EVENT_TROUBLE && event->verb &&
                           !str_equal(event->label, "Evicted") && !strstr(event->label, "By");
         if (!is_trouble && event->type != EVENT_CONTAINER_EXITED && event->type != EVENT_POD_WARNING)
             continue;
-        bool is_pull = is_trouble ? kubelet_reason_is_pull(event->label)
-                                  : event->warning && event->warning->phrase &&
-                                        str_equal(event->warning->reason, "Failed");
-        if (is_pull && has_told_pull)
-            continue;
-        has_told_pull |= is_pull;
         if (successor &&
             (successor->since_us <= moment->at_us + US_PER_S ||
              (successor->created_us > healthy->created_us && successor->created_us <= moment->at_us)))
@@ -107,14 +100,10 @@ static void say_failures(struct document *document, const struct incident *incid
         shown++;
         bool follows_edit =
             moment->at_us > before_response_us(incident) && moment->at_us <= incident->time.until_us;
-        document_text(document, "%s", follows_edit ? "After an edit, it" : "It");
-        if (is_trouble)
-            document_text(document, " was held up by %s. ", event->label);
-        else if (event->type == EVENT_CONTAINER_EXITED && moment->count > 1)
-            document_text(document, " exited %lld times%s. ", (long long)moment->count,
-                          moment->text + strlen(" exited"));
-        else
-            document_text(document, "%s. ", moment->text);
+        document_text(document, "%s %s", follows_edit ? "After an edit, it" : "It", moment->text);
+        if (event->type == EVENT_CONTAINER_EXITED && moment->count > 1)
+            document_text(document, ", %lld times in all", (long long)moment->count);
+        document_text(document, ". ");
     }
     if (successor)
         say_successor(document, "It", healthy, successor);
@@ -139,19 +128,24 @@ static void say_first_sign(struct document *document, const struct review *revie
 {
     const struct sign *first = incident->signs;
     const struct noted_state *healthy = moments_last_healthy(incident);
+    struct moments moments = first->name ? moments_find(review, incident, first->name) : (struct moments){0};
     if (!healthy) {
-        document_text(document, "%.*s. ", fact_length(first->text), first->text);
+        document_text(document, "%.*s. ", phrase_fact_length(first->text), first->text);
         const struct noted_state *state =
             states_at(workload_find_member(incident->workload, first->name), first->time.since_us);
         const char *version = incident->rollout && !incident->workload ? incident->rollout->version : NULL;
-        if (version || (state && state->uid))
-            document_text(document, "The pod had %s. ", version ?: state_image(state));
+        CLEANUP_FREE char *image = state && state->uid ? phrase_image(state_image(state)) : NULL;
+        if (version || image)
+            document_text(document, "The pod had %s. ", version ?: image);
+        if (first->down)
+            say_failures(document, incident, &moments, NULL, NULL);
+        moments_done(&moments);
         return;
     }
-    struct moments moments = moments_find(review, incident, healthy->pod);
+    CLEANUP_FREE char *image = phrase_image(state_image(healthy));
     const struct noted_state *successor = find_successor(incident, healthy);
     const char *departure = departure_text(incident, &moments, healthy + 1, successor);
-    document_text(document, "%s ran %s on %s until ", healthy->pod, state_image(healthy),
+    document_text(document, "%s ran %s on %s until ", healthy->pod, image,
                   text_or(healthy->node, "its node"));
     if (successor && !departure)
         say_successor(document, "it", healthy, STEAL(successor));
@@ -211,14 +205,15 @@ static void say_change(struct document *document, const struct review *review,
     CLEANUP_FREE char *text = action_text(change);
     struct phrase earlier = between(change->time.since_us, since_us);
     if (change->is_creation)
-        document_text(document, "Before the incident, no change is recorded since %s, %s earlier", text,
-                      earlier.text);
+        document_text(document, "No change is recorded in the %s from the workload's %s to the incident",
+                      earlier.text, change->is_release ? "creation" : change->subject);
     else
         document_text(document, "The incident began %s after %s", earlier.text, text);
     if (change != rollout && change->hold.by && change->hold.since_us <= since_us &&
         since_us < change->hold.until_us)
         document_text(document, ", which %s was holding back", change->hold.by);
-    CLEANUP_FREE char *release = rollout && rollout != change ? action_text(rollout) : NULL;
+    CLEANUP_FREE char *release =
+        rollout && rollout != change && !rollout->is_creation ? action_text(rollout) : NULL;
     if (release)
         document_text(document, ", and %s after %s", between(rollout->time.since_us, since_us).text, release);
     if (rollout && str_equal(rollout->outcome, "completed") && rollout->time.until_us < since_us)
@@ -283,28 +278,66 @@ static const struct event *find_last_help(const struct review *review, const str
     return found;
 }
 
-char *incident_ending_text(const struct review *review, const struct incident *incident)
+/* "db-0 was Ready again". The caller frees it. */
+static char *ending_text(const struct review *review, const struct incident *incident)
 {
-    const struct workload_time *time = &incident->time;
-    const struct recovery recovery = find_recovery(incident);
-    const struct action *edit = recovery.edit ? NULL : find_last_edit(incident);
-    const struct sign *start = recovery.relapse ?: incident->signs;
+    const struct model_outage *outage = incident->last->outage;
+    const struct member_down *down = incident->last->down;
+    const struct ready_level *level =
+        levels_from(incidents_levels(&review->incidents, &incident->time), incident->time.until_us);
+    if (incident->outlasts_signs || (down && down->until_us > incident->time.until_us + SLACK_US))
+        return xstrdup(level && level->replicas == 0 ? "It did not recover: the workload was stopped"
+                                                     : "The workload served again");
+    if (down ? down->is_removed : outage && outage->is_removed && !outage->is_overlap)
+        return xasprintf("It did not recover: %s was no longer desired",
+                         !down && outage->is_failover ? "a primary" : incident->last->name);
+    if (down || (outage && !outage->is_failover))
+        return xasprintf("%s was Ready%s", incident->last->name, down && !down->is_outage ? "" : " again");
+    if (outage && !outage->is_overlap && outage->to)
+        return xasprintf("%s %s", outage->to,
+                         str_equal(outage->from, outage->to) ? "was a Ready primary again"
+                                                             : "became the primary");
+    return xstrdup(str_equal(incident->last->reason, event_type_text(EVENT_INTERRUPTED))
+                       ? "The resize resumed, and recreated the StatefulSet"
+                       : "The incident ended");
+}
+
+static void say_action(struct document *document, const struct review *review, const struct action *action)
+{
+    CLEANUP_FREE char *text = action_text(action);
+    document_text(document, "At %s %s. ", phrase_time(review, action->time.since_us).text, text);
+}
+
+/* The last edit, the last thing that can have helped, and the end. */
+static void say_recovery(struct document *document, const struct review *review,
+                         const struct incident *incident, const struct recovery *earlier)
+{
+    const struct action *edit = earlier->edit ? NULL : find_last_edit(incident);
+    const struct action *before = edit == incident->next ? NULL : edit;
+    int64_t last_us = before ? before->time.since_us : 0, until_us = incident->time.until_us;
     const struct event *help = find_last_help(
-        review, incident, edit ? edit->time.since_us : start->time.since_us + SLACK_US, edit != NULL);
-    struct buf text = BUF_INIT(SIZE_MAX);
-    CLEANUP_FREE char *predicate = edit ? action_text(edit) : NULL;
-    if (edit && !help && llabs(time->until_us - edit->time.since_us) < US_PER_S / 10)
-        buf_addf(&text, "when %s", predicate);
-    else if (edit)
-        buf_addf(&text, "%s %s %s%s", between(edit->time.since_us, time->until_us).text,
-                 edit == incident->next ? "before" : "after", predicate, help ? ", and " : "");
-    if (help)
-        buf_addf(&text, "%s after %s", between(help->at_us, time->until_us).text,
-                 help->message + (str_equal(help->kind, "Pod") ? strlen("Pod ") : 0));
-    if (!edit)
-        buf_addf(&text, "%swith no %sedit of the workload", help ? ", " : "",
-                 recovery.edit ? "further " : "");
-    return buf_take(&text);
+        review, incident, last_us ?: (earlier->relapse ?: incident->signs)->time.since_us + SLACK_US,
+        edit != NULL);
+    CLEANUP_FREE char *ending = ending_text(review, incident), *helped = help ? event_prose(help) : NULL;
+    if (before)
+        say_action(document, review, before);
+    if (help && before && before->is_release && help->type == EVENT_POD_TERMINATING &&
+        help->state->created_us < last_us)
+        document_text(document, "The pod kept its old template until it was deleted at %s. ",
+                      phrase_time(review, help->at_us).text);
+    else if (help)
+        document_text(document, "At %s %s. ", phrase_time(review, help->at_us).text, helped);
+    last_us = help ? help->at_us : last_us;
+    if (incident->last->bound & BOUND_AT_MOST)
+        document_text(document, "%s by %s", ending, phrase_time(review, until_us).text);
+    else if (last_us && until_us - last_us >= US_PER_S / 10)
+        document_text(document, "%s %s later", ending, between(last_us, until_us).text);
+    else
+        document_text(document, "%s at %s", ending, phrase_time(review, until_us).text);
+    document_text(document, edit ? ". %s" : ", with no %sedit of the workload. ",
+                  earlier->edit ? "further " : "");
+    if (edit && !before)
+        say_action(document, review, edit);
 }
 
 static void say_ending(struct document *document, const struct review *review,
@@ -320,43 +353,15 @@ static void say_ending(struct document *document, const struct review *review,
         document_text(document, "The workload recovered at %s", phrase_time(review, recovery.at_us).text);
     if (relapse)
         document_text(document, ", and failed again at %s: %.*s. ",
-                      phrase_time(review, relapse->time.since_us).text, fact_length(relapse->text),
+                      phrase_time(review, relapse->time.since_us).text, phrase_fact_length(relapse->text),
                       relapse->text);
-    if (!incident->has_end) {
+    const struct action *edit = find_last_edit(incident);
+    if (!incident->has_end && edit && !recovery.edit)
+        say_action(document, review, edit);
+    if (!incident->has_end)
         document_text(document, "No end is recorded.");
-        return;
-    }
-    if (incident->time.since_us == incident->time.until_us)
-        return;
-    const struct model_outage *outage = incident->last->outage;
-    const struct member_down *down = incident->last->down;
-    const struct ready_level *level =
-        levels_from(incidents_levels(&review->incidents, &incident->time), incident->time.until_us);
-    if (incident->outlasts_signs || (down && down->until_us > incident->time.until_us + SLACK_US))
-        document_text(document, "%s",
-                      level && level->replicas == 0 ? "It did not recover: the workload was stopped"
-                                                    : "The workload served again");
-    else if (down)
-        document_text(document,
-                      down->is_removed  ? "It did not recover: %s was no longer desired"
-                      : down->is_outage ? "%s was Ready again"
-                                        : "%s became Ready",
-                      down->first->pod);
-    else if (outage && outage->is_removed && !outage->is_overlap)
-        document_text(document, "It did not recover: %s was no longer desired",
-                      outage->is_failover ? "a primary" : outage->pod);
-    else if (outage && outage->is_failover && !outage->is_overlap && outage->to)
-        document_text(document, "%s %s", outage->to,
-                      str_equal(outage->from, outage->to) ? "was a Ready primary again"
-                                                          : "became the primary");
-    else if (outage && outage->pod && !outage->is_failover)
-        document_text(document, "%s was Ready again", outage->pod);
-    else if (str_equal(incident->last->reason, event_type_text(EVENT_INTERRUPTED)))
-        document_text(document, "The resize resumed, and recreated the StatefulSet");
-    else
-        document_text(document, "The incident ended");
-    CLEANUP_FREE char *ending = incident_ending_text(review, incident);
-    document_text(document, " %s.", ending);
+    else if (incident->time.since_us < incident->time.until_us)
+        say_recovery(document, review, incident, &recovery);
 }
 
 void postmortem_account(struct document *document, const struct review *review,

@@ -105,7 +105,8 @@ static void say_operations(struct review *review)
     for (size_t i = 0; i < review->operation_count; i++) {
         const struct model_operation *operation = &review->operations[i];
         old += is_old(operation);
-        found += operation->observed.is_found;
+        found +=
+            operation->observed.is_found && (operation == review->focus || !model_is_installation(operation));
         is_watched |= operation->observed.is_set;
         has_other_kinds |= review_is_wide(review) && !str_equal(operation->record.object, "NeoSet") &&
                            !operation->observed.is_set &&

@@ -45,12 +45,24 @@ static void draw_close_up(struct document *document, const struct review *review
          MIN(until_us + margin_us, review->last_us));
 }
 
-void postmortem_charts(struct document *document, const struct review *review)
+void postmortem_overview(struct document *document, const struct review *review)
+{
+    struct lanes lanes;
+    lanes_make_overview(review, &lanes);
+    (document->is_markdown ? chart_text : chart_svg)(document, review, &lanes);
+    if (lanes.merged > 0)
+        document_note(document, "The picture omits %s with less downtime, or none.",
+                      phrase_count(lanes.merged, "workload").text);
+    lanes_done(&lanes);
+}
+
+void postmortem_charts(struct document *document, const struct review *review, const char *heading)
 {
     if (review->first_us == 0)
         return;
 
-    document_heading(document, review->worst ? "Timeline of all operations" : "Timeline");
+    if (heading)
+        document_heading(document, heading);
     draw(document, review, NULL, review->first_us, review->last_us);
     for (size_t i = 0; i < review->operation_count; i++) {
         const struct model_operation *operation = &review->operations[i];
@@ -68,7 +80,7 @@ void postmortem_incident_chart(struct document *document, const struct review *r
     if (change && !change->is_creation && since_us - change->time.since_us < 2 * length_us)
         since_us = change->time.since_us;
     /* The margins have room for the versions before and after. */
-    int64_t margin_us = MAX(until_us - since_us, length_us) / 5;
+    int64_t margin_us = incident == &review->range ? 0 : MAX(until_us - since_us, length_us) / 5;
     draw(document, review, incident, since_us - margin_us,
          MIN(until_us + margin_us, MAX(until_us, review->known_until_us)));
 }

@@ -31,14 +31,15 @@ static const struct {
     const char *sign; /* or else a rectangle */
     int y, height;
 } shapes[] = {
-    [MARK_GAP] = {"gap", NULL, 0, LANE_HEIGHT}, [MARK_OPERATION] = {"bar", NULL, 4, 18},
-    [MARK_WAIT] = {"wait", NULL, 23, 1},        [MARK_BOUND] = {"bound", NULL, 4, 17},
-    [MARK_DOWN] = {"down", NULL, 4, 17},        [MARK_WRITE] = {"write", NULL, 21, 4},
-    [MARK_EDIT] = {"sign", "◆", 17, 0},         [MARK_WARNING] = {"sign warn", "△", 16, 0},
-    [MARK_ERROR] = {"sign bad", "✕", 16, 0},    [MARK_NO_PRIMARY] = {"no-primary", NULL, 4, 17},
-    [MARK_NEW_PRIMARY] = {"sign", "●", 16, 0},  [MARK_READY] = {"up", NULL, 4, 17},
-    [MARK_PLANNED] = {"planned", NULL, 4, 17},  [MARK_PROBLEM] = {"bar warn", NULL, 4, 17},
-    [MARK_VERSION] = {"version", NULL, 4, 17},  [MARK_EXIT] = {"exit", "▲", 27, 0},
+    [MARK_GAP] = {"gap", NULL, 0, LANE_HEIGHT},  [MARK_OPERATION] = {"bar", NULL, 4, 18},
+    [MARK_WAIT] = {"wait", NULL, 23, 1},         [MARK_BOUND] = {"bound", NULL, 4, 17},
+    [MARK_DOWN] = {"down", NULL, 4, 17},         [MARK_WRITE] = {"write", NULL, 21, 4},
+    [MARK_EDIT] = {"sign", "◆", 17, 0},          [MARK_WARNING] = {"sign warn", "△", 16, 0},
+    [MARK_ERROR] = {"sign bad", "✕", 16, 0},     [MARK_NO_PRIMARY] = {"no-primary", NULL, 4, 17},
+    [MARK_NEW_PRIMARY] = {"sign", "●", 16, 0},   [MARK_READY] = {"up", NULL, 4, 17},
+    [MARK_PLANNED] = {"planned", NULL, 4, 17},   [MARK_PROBLEM] = {"bar warn", NULL, 4, 17},
+    [MARK_VERSION] = {"version", NULL, 4, 17},   [MARK_EXIT] = {"exit", "▲", 27, 0},
+    [MARK_DEGRADED] = {"bar warn", NULL, 4, 17},
 };
 
 static size_t column_of(const struct chart *chart, int64_t at_us)
@@ -250,8 +251,7 @@ static void add_lane(const struct chart *chart, const struct lane *lane)
     for (size_t i = count; i < lane->mark_count;)
         i += add_marks(chart, &lane->marks[i], lane->mark_count - i);
     buf_add_text(out, "</g></svg><span>");
-    if (lane->outage_count > 0 && !chart->lanes->incident)
-        buf_addf(out, "down %s", phrase_duration(lane->outage_us, lane->bound).text);
+    buf_add_text(out, lane->figures ?: "");
     buf_add_text(out, "</span></div>\n");
 }
 

@@ -11,7 +11,7 @@ static const char signs[MARK_KIND_COUNT] = {
     [MARK_GAP] = '/',     [MARK_OPERATION] = '=',  [MARK_WAIT] = '-',        [MARK_BOUND] = '?',
     [MARK_DOWN] = '#',    [MARK_WRITE] = '.',      [MARK_EDIT] = '*',        [MARK_WARNING] = '!',
     [MARK_ERROR] = 'X',   [MARK_NO_PRIMARY] = '0', [MARK_NEW_PRIMARY] = 'P', [MARK_READY] = '_',
-    [MARK_PLANNED] = 'o', [MARK_PROBLEM] = '~',    [MARK_EXIT] = 'x',
+    [MARK_PLANNED] = 'o', [MARK_PROBLEM] = '~',    [MARK_EXIT] = 'x',        [MARK_DEGRADED] = '+',
 };
 
 static void add_lane(struct buf *out, const struct lanes *lanes, const struct lane *lane)
@@ -36,8 +36,8 @@ static void add_lane(struct buf *out, const struct lanes *lanes, const struct la
         buf_add_text(out, count++ == 0 ? ": " : " → ");
         escape_plain(out, count <= VERSIONS_SHOWN ? lane->marks[i].text : "…");
     }
-    if (lane->outage_count > 0 && !lanes->incident)
-        buf_addf(out, ", down %s", phrase_duration(lane->outage_us, lane->bound).text);
+    if (lane->figures)
+        buf_addf(out, ", %s", lane->figures);
     buf_add_char(out, '\n');
 }
 

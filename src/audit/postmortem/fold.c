@@ -154,7 +154,9 @@ struct events fold_routine(const struct review *review, size_t *ret_folded)
             *ret_folded += length;
             i += length;
         } else {
-            if (!repeats_preemption(review, items[i].event))
+            const struct member_warning *warning = items[i].event->warning; /* a crash has its own row */
+            if (!repeats_preemption(review, items[i].event) &&
+                !(warning && str_equal(warning->reason, "BackOff")))
                 add_row(&rows, review, items[i].event, *items[i].event, items[i].event->message);
             i++;
         }

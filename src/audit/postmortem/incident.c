@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The first screen of a report on an incident, and the other incidents. */
+ * The first screen of a report, and the other incidents. */
 #include "audit/postmortem/moments.h"
 #include "journal/history.h"
 
@@ -19,11 +19,6 @@ struct harm {
 };
 enum { HARM_KINDS = 5 };
 
-static bool touches(const struct model_gap *gap, const struct workload_time *time)
-{
-    return gap->since_us <= time->until_us && (gap->until_us ?: INT64_MAX) > time->since_us;
-}
-
 /* Worst first. Returns their number. */
 static size_t find_harms(const struct review *review, const struct incident *incident,
                          struct harm ret[static HARM_KINDS])
@@ -31,7 +26,7 @@ static size_t find_harms(const struct review *review, const struct incident *inc
     const struct downtime *impact = &incident->impact;
     bool lacks_outages = review->lacks_outages && !incident->workload;
     for (size_t i = 0; !incident->workload && i < review->gap_count; i++)
-        lacks_outages |= touches(&review->gaps[i], &incident->time);
+        lacks_outages |= gap_touches(&review->gaps[i], &incident->time);
     enum model_bound bound =
         impact->bound | (incident->bound & BOUND_AT_LEAST) | (lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
     bool is_stalled = false;
@@ -88,7 +83,8 @@ static void add_harms(struct document *document, const struct review *review, co
     size_t count = find_harms(review, incident, harms);
     for (size_t i = is_worst_brief(harms, count) ? 2 : 0; i < count; i++) {
         struct phrase lasted = phrase_duration(harms[i].duration_us, harms[i].bound);
-        bool is_new = i > 0 && llabs(harms[i].duration_us - harms[i - 1].duration_us) >= US_PER_S;
+        bool is_new = i > 0 && llabs(harms[i].duration_us - harms[i - 1].duration_us) >= US_PER_S &&
+                      llabs(harms[i].duration_us - harms->duration_us) >= US_PER_S;
         bool is_throughout = harms[count - 1].duration_us - harms[i].duration_us < US_PER_S;
         if (harms[i].fact && (is_new || (i + 2 < count && (i > 0 || is_throughout))))
             document_text(document, " · %s%s%s", harms[i].fact, is_new ? " for " : "",
@@ -145,7 +141,10 @@ static void add_facts(struct document *document, const struct review *review, co
                       until.text + (strncmp(since.text, until.text, day) == 0 ? day : 0),
                       incident->has_end ? "" : " or later");
     document_text(document, " · namespace %s", time->namespace);
-    add_harms(document, review, incident);
+    if (incident == &review->range)
+        document_text(document, " · no incident recorded");
+    else
+        add_harms(document, review, incident);
     add_kept_volumes(document, incident);
     document_markup(document, "</p>\n", "\n");
 }
@@ -170,83 +169,28 @@ static void add_simultaneous(struct document *document, const struct review *rev
         document_markup(document, ".</p>\n", ".\n");
 }
 
-static void say_lost_nodes(struct answer *answer, const struct review *review,
-                           const struct incident *incident)
+void postmortem_opening(struct document *document, const struct review *review)
 {
-    CLEANUP_JSON cJSON *nodes = json_new_array();
-    for (size_t i = 0; i < incident->sign_count && cJSON_GetArraySize(nodes) < INCIDENTS_SHOWN; i++) {
-        const struct model_outage *outage = incident->signs[i].outage;
-        if (!outage || !outage->node || !str_equal(outage->reason, HISTORY_REASON_NODE_LOST) ||
-            json_has_str(nodes, outage->node))
-            continue;
-        json_append_str(nodes, outage->node);
-        answer_say(answer, "Node %s stopped responding, which showed at %s", outage->node,
-                   phrase_time(review, outage->down_us).text);
+    const struct incident *subject = review->worst ?: &review->range;
+    if (subject->time.owner && subject->time.since_us)
+        add_facts(document, review, subject);
+    if (review->worst) {
+        add_simultaneous(document, review);
+        postmortem_account(document, review, subject);
     }
-    if (nodes->child)
-        answer_say(answer,
-                   "The times omit the 40 to 50 s that Kubernetes usually takes to notice a lost node");
-}
-
-static void say_gaps(struct answer *answer, const struct review *review, const struct workload_time *time)
-{
-    for (size_t i = 0; i < review->gap_count; i++)
-        if (touches(&review->gaps[i], time))
-            answer_say(answer, "%s", review->gaps[i].text);
-    const struct restarts *restarts = &review->chronology.restarts;
-    for (size_t i = 0, shown = 0; model_is_statefulset(time->owner) && i < restarts->count; i++) {
-        const struct model_gap gap = {.since_us = restarts->items[i].since_us,
-                                      .until_us = restarts->items[i].until_us};
-        if (touches(&gap, time) && !restarts->items[i].skips_leader && shown++ < OTHERS_NAMED)
-            answer_say(
-                answer,
-                "The recording was interrupted from %s to %s, so brief changes in that time can be missing",
-                phrase_time(review, gap.since_us).text, phrase_time(review, gap.until_us).text);
-    }
-    if (time->since_us < review->scope.since_us || time->until_us > (review->scope.until_us ?: INT64_MAX))
-        answer_say(
-            answer,
-            "The incident reaches beyond this report's range. For all its events, widen --since and --until");
-}
-
-/* What a reader must know to take the figures rightly. */
-static void add_remarks(struct document *document, const struct review *review,
-                        const struct incident *incident)
-{
-    struct answer answer = {.document = document, .is_remark = true};
-    say_gaps(&answer, review, &incident->time);
-    if (incident->overlap_us > 0)
-        answer_say(&answer, "Writes can have been lost while there were too many primaries");
-    if (incident->impact.no_primary_us > 0 || incident->impact.failover_count > 0)
-        answer_say(&answer, MODEL_FAILOVER_CAVEAT);
-    if (str_equal(incident->signs->reason, HISTORY_REASON_NO_LEADER))
-        answer_say(&answer, "The pod stayed out of service while the controller had no leader");
-    say_lost_nodes(&answer, review, incident);
-    answer_say_lost_pvcs(&answer, review);
-    answer_say_stops(&answer, review);
-    answer_say_group(&answer, review);
-}
-
-void postmortem_worst_incident(struct document *document, const struct review *review)
-{
-    add_facts(document, review, review->worst);
-    add_simultaneous(document, review);
-    postmortem_account(document, review, review->worst);
-    postmortem_incident_chart(document, review, review->worst);
-    postmortem_moments(document, review, review->worst);
-    add_remarks(document, review, review->worst);
-}
-
-void answer_say_incident(struct answer *answer, const struct review *review, const struct incident *incident)
-{
-    const char *text = incident->signs->text;
-    int64_t after_us = incident->time.since_us - review->focus->record.ended_us;
-    if (review->focus->record.ended_us && after_us > 0)
-        answer_say(answer, "An incident began %s after it ended: %.*s", between(0, after_us).text,
-                   fact_length(text), text);
+    if (!review->worst && review_has_overview(review))
+        postmortem_overview(document, review);
+    else if (review->worst || subject->workload)
+        postmortem_incident_chart(document, review, subject);
     else
-        answer_say(answer, "An incident began at %s: %.*s", phrase_time(review, incident->time.since_us).text,
-                   fact_length(text), text);
+        postmortem_charts(document, review, NULL);
+    if (subject->time.owner)
+        postmortem_moments(document, review, subject);
+    postmortem_remarks(document, review, subject);
+    if (review->worst && review_has_overview(review)) {
+        document_heading(document, "All workloads, worst first");
+        postmortem_overview(document, review);
+    }
 }
 
 void postmortem_incidents(struct document *document, const struct review *review)
@@ -263,19 +207,22 @@ void postmortem_incidents(struct document *document, const struct review *review
         const struct workload_time *time = &incident->time;
         CLEANUP_FREE char *object = phrase_object(review, NULL, time->namespace, time->owner);
         CLEANUP_FREE char *change = incident->change ? action_text(incident->change) : NULL;
-        CLEANUP_FREE char *ending = incident->has_end ? incident_ending_text(review, incident) : NULL;
+        const struct action *response = incident_last_action(incident);
+        CLEANUP_FREE char *ending = response && !response->is_repair ? action_text(response) : NULL;
         document_cell(document, "%s", phrase_time(review, time->since_us).text);
         document_cell(document, "%s", object);
         struct phrase lasted = phrase_duration(time->until_us - time->since_us, incident->bound);
         document_cell(document, "%s",
                       incident->has_end || time->until_us > time->since_us ? lasted.text : "unknown");
-        document_cell(document, "%.*s", fact_length(incident->signs->text), incident->signs->text);
+        document_cell(document, "%.*s", phrase_fact_length(incident->signs->text), incident->signs->text);
         if (incident->change)
             document_cell(document, "%s earlier: %s",
                           between(incident->change->time.since_us, time->since_us).text, change);
         else
             document_cell(document, "none recorded");
-        document_cell(document, "%s", text_or(ending, "no end recorded"));
+        document_cell(document, "%s%s%s",
+                      incident->has_end ? phrase_time(review, time->until_us).text : "no end recorded",
+                      ending ? ". Last response: " : "", ending ?: "");
     }
     document_table_end(document);
     if (count > INCIDENTS_SHOWN)

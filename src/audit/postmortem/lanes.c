@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/postmortem/lanes.h"
 
+#include "audit/members/periods.h"
 #include "audit/model/notices.h"
 #include "audit/postmortem/moments.h"
 #include "cli/short.h"
@@ -125,8 +126,10 @@ static void place_member(struct layout *layout, const struct review *review,
          state = state_next(state)) {
         if (state->until_us <= lanes->since_us)
             continue;
+        /* Before a state that a list found, the pod can have been down. */
+        int64_t seen_us = periods_seen_until_us(&review->incidents.members, state);
         if (state->is_ready)
-            place(layout, key, (struct mark){MARK_READY, state->since_us, state->until_us, "Ready", NULL},
+            place(layout, key, (struct mark){MARK_READY, state->since_us, seen_us, "Ready", NULL},
                   BOUND_EXACT);
         int64_t at_us =
             MAX(named && str_equal(named->uid, state->uid) ? state->since_us : state_placed_us(state),
@@ -314,6 +317,11 @@ static int compare_marks(const void *a, const void *b)
     return order ? order : COMPARE(left->since_us, right->since_us);
 }
 
+void lane_sort_marks(struct lane *lane)
+{
+    SORT(lane->marks, lane->mark_count, compare_marks);
+}
+
 static int compare_names(const void *a, const void *b)
 {
     const struct lane *left = a, *right = b;
@@ -435,8 +443,11 @@ void lanes_make(const struct review *review, const struct incident *incident, in
     free(layout.marks);
     merge_surplus(ret);
     SORT(ret->items, ret->count, compare_names);
-    for (size_t i = 0; i < ret->count; i++)
-        SORT(ret->items[i].marks, ret->items[i].mark_count, compare_marks);
+    for (struct lane *lane = ret->items; lane && lane < ret->items + ret->count; lane++) {
+        lane_sort_marks(lane);
+        CLEANUP_FREE char *figures = xasprintf("down %s", phrase_duration(lane->outage_us, lane->bound).text);
+        lane->figures = lane->outage_count > 0 && !incident ? arena_copy_text(&ret->arena, figures) : NULL;
+    }
 }
 
 void lanes_done(struct lanes *lanes)
@@ -489,6 +500,7 @@ const char *lanes_legend(const struct lanes *lanes, enum mark_kind kind)
         [MARK_READY] = "Ready",
         [MARK_PLANNED] = "not Ready, as planned",
         [MARK_PROBLEM] = "problem",
+        [MARK_DEGRADED] = "some pods not Ready",
         [MARK_EXIT] = "a container exited",
         [MARK_WAIT] = "wait",
         [MARK_BOUND] = "not Ready, start or end not observed",

@@ -12,6 +12,7 @@ enum mark_kind {
     MARK_READY,
     MARK_PLANNED,
     MARK_PROBLEM,
+    MARK_DEGRADED,
     MARK_WAIT,
     MARK_BOUND,
     MARK_DOWN,
@@ -38,7 +39,8 @@ enum lane_group { LANE_EDITS, LANE_OPERATIONS, LANE_CONTROLLER, LANE_PRIMARY, LA
 struct lane {
     enum lane_group group;
     char *name;
-    struct mark *marks; /* by kind, then by time */
+    const char *figures; /* "down 24s", or NULL */
+    struct mark *marks;  /* by kind, then by time */
     size_t mark_count, outage_count;
     int64_t outage_us, wait_us;
     enum model_bound bound;
@@ -58,6 +60,9 @@ struct lanes {
 /* With an incident, the lanes have only its workload's pods and edits. */
 void lanes_make(const struct review *review, const struct incident *incident, int64_t since_us,
                 int64_t until_us, struct lanes *ret);
+/* One lane for each workload, the worst first. */
+void lanes_make_overview(const struct review *review, struct lanes *ret);
+void lane_sort_marks(struct lane *lane);
 void lanes_done(struct lanes *lanes);
 
 /* The Ready replicas in equal columns of time. */

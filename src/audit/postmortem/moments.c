@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/postmortem/moments.h"
 
+#include "cli/short.h"
 #include "journal/history.h"
+#include "kube/kubelet_reason.h"
 
 enum { MOMENTS_SHOWN = 12, MOMENTS_MAX = 100, EARLIER_CHANGES = 3 };
 enum rank { RANK_ESSENTIAL, RANK_CHANGE, RANK_FAILURE, RANK_STATE, RANK_DETAIL, RANK_NONE };
@@ -13,17 +15,13 @@ enum rank { RANK_ESSENTIAL, RANK_CHANGE, RANK_FAILURE, RANK_STATE, RANK_DETAIL, 
 /* A pod that fails this soon after its start was never healthy. */
 #define SETTLED_US (120 * US_PER_S)
 
-int fact_length(const char *text)
-{
-    const char *rest = strstr(text, ". ");
-    return (int)(rest ? (size_t)(rest - text) : strlen(text) - str_ends_with(text, "."));
-}
-
 char *action_text(const struct action *action)
 {
-    if (action->user && action->actor && !str_equal(action->user, action->actor))
-        return xasprintf("%s (%s) %s", action->user, action->actor, action->predicate);
-    return xasprintf("%s %s", action->user ?: action->actor ?: "an unknown client", action->predicate);
+    const char *actor = str_equal(action->actor, "scale subresource") ? "a user or an autoscaler"
+                                                                      : short_actor(action->actor);
+    if (action->user && actor && !str_equal(action->user, action->actor))
+        return xasprintf("%s (%s) %s", action->user, short_actor(action->actor), action->predicate);
+    return xasprintf("%s %s", action->user ?: actor ?: "an unknown client", action->predicate);
 }
 
 void add_names(struct buf *text, const cJSON *names)
@@ -81,9 +79,8 @@ static bool has_exited(const struct noted_states *member, const struct workload_
 {
     for (const struct noted_state *state = states_at(member, time->until_us);
          state && state->until_us > time->since_us; state = state->previous)
-        for (size_t i = 0; i < state->container_count; i++)
-            if (state->containers[i].failures > 0)
-                return true;
+        if (state_has_failure(state))
+            return true;
     return false;
 }
 
@@ -100,37 +97,70 @@ static bool explains(const struct incident *incident, const struct member_warnin
            !str_equal(warning->reason, "FailedScheduling");
 }
 
-static enum rank rank_of(const struct incident *incident, const struct event *event)
+/* An Event of Kubernetes has the same fact as this trouble, with its cause. */
+static bool is_explained(const struct review *review, const struct incident *incident,
+                         const struct event *trouble)
+{
+    const char *reason = kubelet_reason_is_pull(trouble->label)       ? "Failed"
+                         : str_equal(trouble->label, "Unschedulable") ? "FailedScheduling"
+                                                                      : trouble->label;
+    const struct members *members = &review->incidents.members;
+    for (size_t i = 0; i < members->warning_count; i++) {
+        const struct member_warning *warning = &members->warnings[i];
+        if (str_equal(warning->reason, reason) && str_equal(warning->pod, trouble->name) &&
+            str_equal(warning->namespace, trouble->namespace) &&
+            warning->last_us >= incident->time.since_us - SLACK_US &&
+            warning->first_us <= incident->time.until_us && explains(incident, warning))
+            return true;
+    }
+    return false;
+}
+
+static enum rank rank_of(const struct review *review, const struct incident *incident,
+                         const struct event *event)
 {
     const struct noted_state *state =
         states_at(workload_find_member(incident->workload, event->name), event->at_us + US_PER_S);
+    /* Without an incident, the picture says enough about the pods' routine. */
+    if (incident == &review->range && event->severity == EVENT_INFO && event->verb &&
+        event->type != EVENT_PVC_EXPANDED)
+        return RANK_NONE;
     switch (event->type) {
     case EVENT_POD_WARNING:
         return !event->warning || explains(incident, event->warning) ? RANK_FAILURE : RANK_NONE;
-    case EVENT_POD_DOWN: /* a deletion has its own event */
-        return state && (state_is_deleted(state) || (state->previous && state->since_us >= event->at_us &&
-                                                     state_is_deleted(state->previous)))
+    case EVENT_POD_DOWN: /* a deletion, an exit and a lost node have their own events */
+        return state && (state_is_deleted(state) || state->reason ||
+                         (state->since_us >= event->at_us - US_PER_S && state_has_failure(state)) ||
+                         (state->previous && state->since_us >= event->at_us &&
+                          state_is_deleted(state->previous)))
                    ? RANK_NONE
                    : RANK_STATE;
-    case EVENT_TROUBLE: /* and so have an exit, an eviction and a preemption */
-        return state && (strstr(event->detail, "exit code") || str_equal(event->label, MEMBERS_EVICTED) ||
-                         str_equal(event->label, MEMBERS_PREEMPTED))
-                   ? RANK_NONE
-                   : RANK_FAILURE;
+    case EVENT_TROUBLE:
+        if (!incident->workload && event->verb && incident->signs->outage &&
+            str_equal(event->name, incident->signs->name) && str_equal(event->label, incident->signs->reason))
+            return RANK_NONE;
+        if (event->has_exit)
+            return has_exited(workload_find_member(incident->workload, event->name), &incident->time)
+                       ? RANK_NONE
+                       : RANK_FAILURE;
+        return (state && strstr(event->label, "By")) || is_explained(review, incident, event) ? RANK_NONE
+                                                                                              : RANK_FAILURE;
     case EVENT_PVC_RECREATED:
         return incident->workload ? RANK_NONE : RANK_FAILURE;
     case EVENT_POD_CREATED:
         return incident->workload ? RANK_NONE : RANK_DETAIL;
     case EVENT_POD_UP:
     case EVENT_POD_READY:
-    case EVENT_POD_REMOVED:
         return event->at_us >= incident->time.until_us ? RANK_ESSENTIAL : RANK_STATE;
+    case EVENT_POD_REMOVED: /* the scale-down has a moment */
+        return event->at_us >= incident->time.until_us ? RANK_ESSENTIAL : RANK_NONE;
     case EVENT_PROBLEM_ENDED: /* while pods are down, it would read as a recovery */
         if (event->at_us >= incident->time.until_us)
             return RANK_ESSENTIAL;
         return incident->has_bad_outage ? RANK_NONE : RANK_STATE;
     case EVENT_POD_TERMINATING:
     case EVENT_PRIMARY_MOVED:
+    case EVENT_HOOK_POSTPONED:
     case EVENT_PVC_BOUND:
         return RANK_FAILURE;
     case EVENT_PVC_EXPANDED:
@@ -139,7 +169,6 @@ static enum rank rank_of(const struct incident *incident, const struct event *ev
     case EVENT_POD_DELETED:
     case EVENT_POD_SCHEDULED:
     case EVENT_POD_GONE:
-    case EVENT_WORKLOAD_DOWN:
     case EVENT_LONG_WAIT:
     case EVENT_WRITE_REFUSED:
         return RANK_DETAIL;
@@ -149,6 +178,7 @@ static enum rank rank_of(const struct incident *incident, const struct event *ev
         return event->duration_us >= LONG_HANDOVER_US && !model_is_statefulset(incident->time.owner)
                    ? RANK_STATE
                    : RANK_NONE;
+    case EVENT_WORKLOAD_DOWN: /* the picture has these two */
     case EVENT_WORKLOAD_UP:
     case EVENT_POD_NOT_READY:
     case EVENT_WRITE_INTERRUPTED:
@@ -163,34 +193,23 @@ static enum rank rank_of(const struct incident *incident, const struct event *ev
     }
 }
 
-/* What follows "Pod NAME" or "PVC NAME" in its message, or NULL. */
-static const char *predicate_of(const struct event *event)
+/* Without its target, if it has a verb. */
+static char *text_of(const struct event *event)
 {
-    const char *message = event->message;
-    if (!(str_starts_with(message, "Pod ") || str_starts_with(message, "PVC ")) ||
-        !str_starts_with(message + strlen("Pod "), event->name))
-        return NULL;
-    return message + strlen("Pod ") + strlen(event->name);
+    CLEANUP_FREE char *image = event->image ? phrase_image(event->image) : NULL;
+    if (event->verb)
+        return xasprintf("%s%s%s", event->verb, image ? " " : "", image ?: "");
+    return event->fact ? xstrdup(event->fact)
+                       : xstrndup(event->message, (size_t)phrase_fact_length(event->message));
 }
 
-static char *text_of(const struct incident *incident, const struct event *event)
+char *event_prose(const struct event *event)
 {
-    const char *text = predicate_of(event) ?: event->message;
-    if (event->type == EVENT_POD_UP)
-        return xstrdup(" became Ready");
-    if (event->type == EVENT_POD_TERMINATING && str_equal(event->state->reason, MEMBERS_PREEMPTED))
-        return xstrdup(" was preempted by the scheduler");
-    /* The reason of an outage can be from much later than its start. */
-    if (event->type == EVENT_POD_DOWN && incident->workload)
-        return xstrdup(" stopped being Ready");
-    if (event->type == EVENT_POD_UPDATED && strstr(text, " -> "))
-        return xasprintf("%.*s → %s", (int)(strstr(text, " -> ") - text), text,
-                         strstr(text, " -> ") + strlen(" -> "));
-    if (event->type == EVENT_STALLED)
-        return xasprintf("Stalled, %.*s", fact_length(event->detail), event->detail);
-    if (event->type == EVENT_POD_DELETED && event->actor && str_starts_with(text, " was deleted"))
-        return xasprintf(" was deleted by %s%s", event->actor, text + strlen(" was deleted"));
-    return xstrndup(text, (size_t)fact_length(text));
+    CLEANUP_FREE char *text = text_of(event);
+    bool is_pod = str_equal(event->kind, "Pod");
+    return event->verb ? xasprintf("%s%s%s %s", is_pod ? "" : event_kind_text(event), is_pod ? "" : " ",
+                                   event->name, text)
+                       : STEAL(text);
 }
 
 /* What happens again after a user's change is news, unless it is a trouble, which each update notes again.
@@ -203,19 +222,19 @@ static bool has_change_between(const struct moments *moments, int64_t since_us, 
     return false;
 }
 
-static void add_event(struct moments *moments, const struct incident *incident, const struct event *event,
-                      bool joins_pods)
+static void add_event(struct moments *moments, const struct review *review, const struct incident *incident,
+                      const struct event *event, bool joins_pods)
 {
-    enum rank rank = rank_of(incident, event);
+    enum rank rank = rank_of(review, incident, event);
     if (rank == RANK_NONE)
         return;
-    CLEANUP_FREE char *text = text_of(incident, event);
+    CLEANUP_FREE char *text = text_of(event);
     /* Two pods can reach one node at very different times. */
     joins_pods &= event->type != EVENT_POD_SCHEDULED;
     struct moment *moment = NULL;
     for (size_t i = 0; !moment && i < moments->count; i++)
         if (str_equal(moments->items[i].text, text) && moments->items[i].event &&
-            (joins_pods || str_equal(moments->items[i].event->name, event->name)) &&
+            (joins_pods || event->fact || str_equal(moments->items[i].event->name, event->name)) &&
             moments->items[i].rank == (int)rank &&
             (event->type == EVENT_TROUBLE ||
              !has_change_between(moments, moments->items[i].at_us, event->at_us)))
@@ -229,7 +248,7 @@ static void add_event(struct moments *moments, const struct incident *incident, 
                         (struct moment){is_older ? event->until_us : event->at_us, .event = event,
                                         .text = STEAL(text), .names = json_new_array(), .rank = (int)rank,
                                         .order = moments->count});
-    if (predicate_of(event) && !json_has_str(moment->names, event->name))
+    if (event->verb && !json_has_str(moment->names, event->name))
         json_append_str(moment->names, event->name);
     moment->last_us = event->at_us;
     moment->count += MAX(event->count, 1);
@@ -269,7 +288,7 @@ static void add_events(struct moments *moments, const struct review *review, con
                          is_still_deleted(incident, event) ||
                          (event->incident && event->incident->since_us == time->since_us);
         if (is_own && is_inside && (!pod || str_equal(event->name, pod)))
-            add_event(moments, incident, event, joins_pods);
+            add_event(moments, review, incident, event, joins_pods);
     }
 }
 
@@ -299,7 +318,7 @@ static struct moments find_all(const struct review *review, const struct inciden
 {
     struct moments moments = {0};
     const struct action *end = NULL, *action = moments_actions(review, incident, &end);
-    if (incident->rollout && incident->rollout < action)
+    if (incident->rollout && incident->rollout < action && !incident->rollout->is_creation)
         add_action(&moments, incident, incident->rollout);
     for (; action != end; action++)
         if (!action->is_repair)
@@ -362,14 +381,12 @@ static char *describe(const struct review *review, const struct moment *moment)
     struct buf text = BUF_INIT(SIZE_MAX);
     int names = cJSON_GetArraySize(moment->names);
     if (names > 0 && !str_equal(moment->event->kind, "Pod"))
-        buf_add_text(&text, names > 1 ? "PVCs " : "PVC ");
+        buf_addf(&text, "%s%s ", event_kind_text(moment->event), names > 1 ? "s" : "");
     add_names(&text, moment->names);
-    if (names > 1 && str_starts_with(moment->text, " was "))
-        buf_addf(&text, " were each%s", moment->text + strlen(" was"));
-    else
-        buf_addf(&text, "%s%s", names > 1 && *moment->text == ' ' ? " each" : "", moment->text);
-    /* Its own message has the count, which can be far higher. */
-    if (moment->count == 1 || moment->event->type == EVENT_POD_WARNING)
+    buf_addf(&text, "%s%s", names > 1 ? ": each " : names > 0 ? " " : "", moment->text);
+    /* A warning's own message has the count, which can be far higher. A trouble has none. */
+    if (moment->count == 1 || moment->event->type == EVENT_POD_WARNING ||
+        moment->event->type == EVENT_TROUBLE)
         return buf_take(&text);
     if (moment->count > names)
         buf_addf(&text, ", %lld times in all", (long long)moment->count);
@@ -382,6 +399,8 @@ void postmortem_moments(struct document *document, const struct review *review,
                         const struct incident *incident)
 {
     struct moments moments = moments_find(review, incident, NULL);
+    if (moments.count == 0)
+        return;
     document_markup(document, "<ol class=\"moments\">\n", "\n");
     for (size_t i = 0; i < moments.count; i++) {
         CLEANUP_FREE char *text = describe(review, &moments.items[i]);

@@ -35,5 +35,5 @@ const struct action *moments_actions(const struct review *review, const struct i
 char *action_text(const struct action *action);
 /* "db-0, db-1, db-2 and 4 more" */
 void add_names(struct buf *text, const cJSON *names);
-/* Of the first sentence. The others are details, or advice that was for that moment. */
-int fact_length(const char *text);
+/* "db-0 was evicted". The caller frees it. */
+char *event_prose(const struct event *event);

@@ -18,8 +18,10 @@ struct phrase phrase_date(const struct review *review, int64_t at_us)
 struct phrase phrase_time(const struct review *review, int64_t at_us)
 {
     struct phrase date = phrase_date(review, at_us);
-    bool is_one_day = strncmp(date.text, phrase_date(review, review->first_us).text, 10) == 0 &&
-                      strncmp(date.text, phrase_date(review, review->last_us).text, 10) == 0;
+    bool is_one_day =
+        strncmp(date.text, phrase_date(review, review->first_us ?: review->range.time.since_us).text, 10) ==
+            0 &&
+        strncmp(date.text, phrase_date(review, review->last_us ?: review->range.time.until_us).text, 10) == 0;
     struct phrase phrase;
     snprintf(phrase.text, sizeof phrase.text, "%.*s%.8s", is_one_day ? 0 : 11, date.text, date.text + 11);
     return phrase;

@@ -1,5 +1,81 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "audit/postmortem/sections.h"
+#include "audit/postmortem/chart.h"
+
+static char *make_title(const struct review *review)
+{
+    const struct audit_filter *scope = &review->scope;
+    struct buf title = BUF_INIT(4096);
+    if (review->is_about_operation)
+        buf_addf(&title, "%s %s of ", phrase_kind(review->focus),
+                 phrase_id(review, review->focus->parts[0]).text);
+    if (scope->object)
+        buf_addf(&title, "%s/%s", scope->object, scope->name);
+    else if (scope->object_count == 2 && str_equal(scope->objects[0].name, scope->objects[1].name))
+        buf_addf(&title, "%s and %s %s", scope->objects[0].kind, scope->objects[1].kind,
+                 scope->objects->name);
+    else
+        buf_add_text(&title, scope->object_count ? phrase_count(scope->object_count, "object").text
+                                                 : "All workloads");
+    if (scope->namespace && *scope->namespace)
+        buf_addf(&title, " in %s", scope->namespace);
+    return buf_take(&title);
+}
+
+static void add_subtitle(struct document *document, const struct review *review)
+{
+    const struct audit_filter *scope = &review->scope;
+    int64_t since_us = scope->since_us && !review->is_about_operation ? scope->since_us : review->range.time.since_us ?: review->first_us ?: scope->since_us;
+    document_markup(document, "<p class=\"note\">", "\n");
+    document_text(
+        document, "This report covers %s to %s.",
+        since_us ? phrase_date(review, since_us).text : "the first entry",
+        phrase_date(review, scope->until_us ?: MAX(since_us, review->known_until_us ?: review->audit->now_us))
+            .text);
+    size_t troubled = 0;
+    for (size_t i = 0; i < review->operation_count; i++)
+        troubled += model_is_troubled(&review->operations[i]);
+    /* An incident can lie outside any operation. */
+    if (!review->is_about_operation && (troubled > 0 || (!review->worst && review->operation_count > 0)))
+        document_text(document, " %s, %zu with recorded trouble.",
+                      phrase_count(review->operation_count, "operation").text, troubled);
+    if (review->worst)
+        document_text(document, " %s.", phrase_count(review->incidents.count, "incident").text);
+    document_markup(document, "</p>\n", "\n");
+}
+
+static void write_page(struct document *document, const struct review *review)
+{
+    CLEANUP_FREE char *title = make_title(review);
+    CLEANUP_FREE char *headline = review->focus   ? NULL
+                                  : review->worst ? incident_headline(review, review->worst)
+                                                  : range_headline(review);
+    document_begin(document, title, headline);
+    document_markup(document, CHART_SVG_PATTERNS, "");
+    /* Where no pods were recorded, the operations are the picture. */
+    bool has_picture =
+        !review->focus && (review->worst || review->range.workload || review_has_overview(review));
+    if (review->focus)
+        postmortem_answers(document, review);
+    else
+        postmortem_opening(document, review);
+    add_subtitle(document, review);
+    if (!review->worst)
+        postmortem_caveats(document, review);
+    if (review->focus)
+        postmortem_charts(document, review, "Timeline");
+    postmortem_incidents(document, review);
+    if (!str_equal(review->scope.object, "Pod"))
+        postmortem_downtime(document, review);
+    postmortem_pods(document, review);
+    postmortem_chronology(document, review);
+    if (has_picture)
+        postmortem_charts(document, review, "Timeline of all operations");
+    postmortem_tables(document, review);
+    if (review->worst)
+        postmortem_caveats(document, review);
+    postmortem_sources(document, review);
+    document_end(document);
+}
 
 /* A report covers one cluster: the first that has its subject. */
 static int read_first_cluster(struct audit *audit, const struct postmortem_request *request,
@@ -41,11 +117,7 @@ int audit_postmortem(struct audit *audit, const struct postmortem_request *reque
     if (r == 0 && request->is_csv) {
         postmortem_print_events(&review);
     } else if (r == 0 && out) {
-        struct document document = {.out = out, .is_markdown = request->is_markdown};
-        postmortem_summary(&document, &review);
-        postmortem_pods(&document, &review);
-        postmortem_tables(&document, &review);
-        document_end(&document);
+        write_page(&(struct document){.out = out, .is_markdown = request->is_markdown}, &review);
     }
     review_done(&review);
     audit->cluster = 0;

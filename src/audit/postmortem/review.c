@@ -129,16 +129,8 @@ enum severity {
     SEVERITY_ROUTINE,
     SEVERITY_NOTABLE,
     SEVERITY_TROUBLE,
-    SEVERITY_NO_PRIMARY,
-};
 
-static enum severity severity_of_failover(const struct model_outage *failover)
-{
-    if (failover->is_open || failover->up_us - failover->down_us >= MODEL_LONG_FAILOVER_US)
-        return SEVERITY_NO_PRIMARY;
-    bool is_planned = failover->operation.id != 0 || str_equal(failover->reason, HISTORY_REASON_DEMOTED);
-    return is_planned ? SEVERITY_SECONDARY : SEVERITY_NOTABLE;
-}
+};
 
 /* A pod that was drained from its node and is Ready again did no more harm than an update. */
 static bool is_routine_drain(const struct model_operation *event)
@@ -157,12 +149,6 @@ static bool is_removal(const struct model_operation *event)
 static enum severity severity_class(const struct model_operation *event)
 {
     const char *kind = event->record.kind;
-    if (model_failover_of(event))
-        return severity_of_failover(model_failover_of(event));
-    if (model_overlap_of(event))
-        return model_is_troubled(event) ? SEVERITY_TROUBLE : SEVERITY_EDIT;
-    if (model_is_pod_deletion(event) && event->record.ended_us)
-        return SEVERITY_SECONDARY;
     if (model_is_troubled(event) && !is_routine_drain(event))
         return model_is_rollback(event) ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
     if (is_removal(event))
@@ -266,45 +252,6 @@ static int read_operations(struct reading *reading, struct error **err)
     if (!review->is_about_operation)
         review->scope.since_us = MAX(review->scope.since_us, review->cut_us);
     return r;
-}
-
-/* The row of the event's workload in the downtime table, or the number of rows. */
-static size_t downtime_row(const struct review *review, const struct model_operation *event)
-{
-    CLEANUP_FREE char *owner = xasprintf("%s/%s", event->record.object, event->record.name);
-    size_t row = 0;
-    while (row < review->downtime_count &&
-           !(str_equal(review->downtimes[row].owner, owner) &&
-             str_equal(review->downtimes[row].namespace, event->record.namespace)))
-        row++;
-    return row;
-}
-
-/* The cards follow the downtime table. */
-static bool is_worse(const struct review *review, const struct model_operation *a,
-                     const struct model_operation *b)
-{
-    int order = COMPARE(severity_class(a), severity_class(b));
-    if (order == 0 && review_is_wide(review)) {
-        size_t a_row = downtime_row(review, a), b_row = downtime_row(review, b);
-        order = COMPARE(b_row, a_row);
-    }
-    return (order ? order : compare_severity(a, b)) > 0;
-}
-
-static void choose_focus(const struct reading *reading)
-{
-    struct review *review = reading->review;
-    for (size_t i = 0; i < review->operation_count + review->unplanned_count; i++) {
-        const struct model_operation *event = i < review->operation_count
-                                                  ? &review->operations[i]
-                                                  : &review->unplanned[i - review->operation_count];
-        bool is_worst = !review->focus || is_worse(review, event, review->focus);
-        if (review->is_about_operation ? is_asked(reading, event) : is_worst)
-            review->focus = event;
-    }
-    if (review->is_about_operation && !review->focus)
-        review->focus = &review->asked;
 }
 
 static bool keep_next_release(void *context, struct model_operation *operation)
@@ -562,10 +509,12 @@ int review_read(struct audit *audit, const struct postmortem_request *request, s
         r = read_chronology(ret, err);
     if (r < 0)
         return r;
-    ret->unplanned = model_find_unplanned(&ret->notes, &ret->unplanned_count);
     review_sum_downtime(ret);
-    choose_focus(&reading);
     find_extent(ret);
+    if (ret->is_about_operation)
+        ret->focus = ret->focus ?: &ret->asked;
+    else
+        review_find_range(ret);
     review_find_caveats(ret);
     return 0;
 }
@@ -576,13 +525,11 @@ void review_done(struct review *review)
         model_operation_done(&review->operations[i]);
     activities_done(&(struct activities){review->activities, review->activity_count});
     chronology_done(&review->chronology);
-    for (size_t i = 0; i < review->unplanned_count; i++)
-        model_operation_done(&review->unplanned[i]);
     model_operation_done(&review->asked);
     model_operation_done(&review->next_release);
     incidents_done(&review->incidents);
     free(review->ranked);
-    free(review->unplanned);
+
     free(review->downtimes);
     free(review->operations);
     free(review->problems);

@@ -22,25 +22,27 @@ struct review {
     bool lacks_outages;        /* they were not recorded for all or part of the scope */
     bool is_about_operation;
     struct model_operation asked; /* if that is not an operation; the scope points into it */
-    /* The operation or unplanned event that was asked for, or else the worst one. NULL if there is none. */
+    /* The operation or unplanned event that was asked for, or NULL. */
     const struct model_operation *focus;
     struct model_notes notes;
     struct chronology chronology;
     /* Those of the scope; for a rollout, also those until the next release. */
     struct incidents incidents;
-    struct incident *ranked;             /* the same, worst first */
-    const struct incident *worst;        /* if it is set, the summary describes this instead of the focus */
+    struct incident *ranked;      /* the same, worst first */
+    const struct incident *worst; /* the report opens with this, unless it has a focus */
+    struct incident
+        range; /* or else with this, which has no signs. Its owner is the worst workload, or NULL */
+    size_t workload_count;               /* those with members */
     struct model_operation next_release; /* after the rollout that was asked for; it has no parts if none */
 
     struct model_operation *operations;
-    struct model_operation *unplanned; /* see model_find_unplanned() */
-    struct downtime *downtimes;        /* worst first */
+
+    struct downtime *downtimes; /* worst first */
     struct activity *activities;
     const struct event **problems; /* the events for the table of errors */
     struct model_gap *gaps;
     const char **caveats; /* sentences on what the journals do not cover */
-    size_t operation_count, activity_count, problem_count, gap_count, caveat_count, unplanned_count,
-        downtime_count;
+    size_t operation_count, activity_count, problem_count, gap_count, caveat_count, downtime_count;
     struct arena arena;
 };
 
@@ -51,11 +53,20 @@ void review_done(struct review *review);
 
 /* The steps of review_read that have their own files. */
 void review_sum_downtime(struct review *review);
+void review_find_range(struct review *review);
 void review_find_caveats(struct review *review);
 /* Drops the operations that neosetctl ran in other clusters, with a caveat. asked.id may be 0. known: see
  * postmortem_request.cluster. */
 int review_keep_one_cluster(struct review *review, struct model_part asked, const char *known,
                             struct error **err);
+
+/* Its members were recorded within the scope. */
+bool review_has_workload(const struct review *review, const struct workload *workload);
+/* It has a bar for each workload. */
+static inline bool review_has_overview(const struct review *review)
+{
+    return review->workload_count > 1;
+}
 
 /* It covers several objects. */
 static inline bool review_is_wide(const struct review *review)
@@ -91,3 +102,8 @@ const struct model_operation *review_find_undo(const struct review *review,
 size_t review_rank(const struct review *review, const struct model_operation *operation);
 /* Whether the event belongs to what the summary describes. */
 bool review_is_of_focus(const struct review *review, const struct event *event);
+
+static inline bool gap_touches(const struct model_gap *gap, const struct workload_time *time)
+{
+    return gap->since_us <= time->until_us && (gap->until_us ?: INT64_MAX) > time->since_us;
+}

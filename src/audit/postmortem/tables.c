@@ -24,12 +24,11 @@ enum {
 static bool begin_table(struct document *document, const char *heading, size_t count,
                         const char *const *titles)
 {
-    document_heading(document, heading);
     if (count == 0)
-        document_note(document, "None recorded.");
-    else
-        document_table(document, titles);
-    return count > 0;
+        return false;
+    document_heading(document, heading);
+    document_table(document, titles);
+    return true;
 }
 
 static void end_table(struct document *document, size_t shown, size_t count, const char *which,
@@ -193,7 +192,7 @@ static enum priority priority_of(const struct review *review, const struct event
     return is_restart && ++*restarts > RESTART_WARNINGS_SHOWN ? OF_LATER_RESTART : OF_WARNING;
 }
 
-static void add_chronology(struct document *document, const struct review *review)
+void postmortem_chronology(struct document *document, const struct review *review)
 {
     static const char *const titles[] = {"Time", "Severity", "What happened", "Who", NULL};
     static const char *const wide_titles[] = {"Time", "Object", "Severity", "What happened", "Who", NULL};
@@ -294,11 +293,6 @@ static void add_outages(struct document *document, const struct review *review)
     static const char *const titles[] = {"Pod",        "Down for",  "From",   "Until",
                                          "Ready pods", "Operation", "Reason", NULL};
     const struct model_notes *notes = &review->notes;
-    if (notes->outage_count == 0 && review->lacks_outages) {
-        document_heading(document, "Longest outages");
-        document_note(document, "Unknown. See the gaps in the record.");
-        return;
-    }
     if (!begin_table(document, "Longest outages", notes->outage_count, titles))
         return;
     CLEANUP_FREE struct ranked *rows = xcalloc(notes->outage_count, sizeof *rows);
@@ -434,7 +428,7 @@ static void add_restarts(struct document *document, const struct review *review)
     end_table(document, RESTARTS_SHOWN, count, "the newest", "restarts.csv");
 }
 
-static void add_sources(struct document *document, const struct review *review)
+void postmortem_sources(struct document *document, const struct review *review)
 {
     document_heading(document, "Sources");
     for (size_t i = 0; i < review->audit->count; i++) {
@@ -459,9 +453,6 @@ static void add_sources(struct document *document, const struct review *review)
 
 void postmortem_tables(struct document *document, const struct review *review)
 {
-    add_chronology(document, review);
-    if (review->worst)
-        postmortem_charts(document, review);
     add_operations(document, review);
     add_errors(document, review);
     add_failovers(document, review);
@@ -469,7 +460,4 @@ void postmortem_tables(struct document *document, const struct review *review)
     add_outages(document, review);
     add_waits(document, review);
     add_restarts(document, review);
-    if (review->worst)
-        postmortem_caveats(document, review);
-    add_sources(document, review);
 }

@@ -401,6 +401,7 @@ int audit_show(struct audit *audit, const char *operation, struct error **err)
         r = releases_read_one(audit, (struct model_part){journal, id}, err);
     if (r < 0)
         return r;
+    audit->out->columns = audit->look.is_terminal && sheet_is_table(&audit->look) ? audit->look.columns : 0;
     struct stories stories;
     r = stories_read(audit, (struct model_part){journal, id}, &stories, err);
     if (r == 0) {

@@ -546,6 +546,7 @@ static int choose_operations(struct audit *audit, const char *operation, const s
 int audit_timeline(struct audit *audit, const char *operation, const struct audit_filter *filter,
                    struct error **err)
 {
+    audit->out->columns = audit->look.is_terminal && sheet_is_table(&audit->look) ? audit->look.columns : 0;
     struct choice choice = {0};
     int r = choose_operations(audit, operation, filter, &choice, err);
     struct sheet *sheet = NULL;

@@ -41,6 +41,9 @@ reports() { # NAME CONDITION REASON: the condition is True for that reason
     is "True $3" "$(observed "$1" ".conditions[]? | select(.type == \"$2\") | \"\(.status) \(.reason)\"")"
 }
 postmortem() { "$build/neoset-audit" postmortem --for "NeoSet/$1" --since 2026-01-01 --journal "$journal" -o markdown; }
+postmortem_of_rollout() {
+    "$build/neoset-audit" postmortem "$("$build/neoset-audit" list --kind rollout --limit 1 -o name --journal "$journal")" --journal "$journal" -o markdown
+}
 postmortem_says() { matches "$2" "$(postmortem "$1")"; }
 plan_says() { # name regular-expression: about the NeoSet's own spec, without its pause
     matches "$2" "$(get neoset "$1" '{apiVersion, kind, metadata: {name: .metadata.name}, spec} | .spec.updateStrategy.pause = false | tojson' |

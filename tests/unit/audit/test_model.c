@@ -1056,7 +1056,7 @@ static void two_change_causes_of_one_generation_are_two_edits(void **state)
     EXPECT(audit_list, "cause", "c2;c1;");
 }
 
-static void an_operators_rollout_is_the_subject_and_its_wait_ends_with_it(void **state)
+static void the_wait_of_an_operators_rollout_ends_with_it(void **state)
 {
     (void)state;
     record_statefulsets(A);
@@ -1072,7 +1072,7 @@ static void an_operators_rollout_is_the_subject_and_its_wait_ends_with_it(void *
     at(70);
     CLEANUP_FREE char *report =
         postmortem_of(world.controllers[A].path, time_us(70), (struct audit_filter){.namespace = "db"});
-    assert_non_null(strstr(report, "The summary is about rollout"));
+    assert_non_null(strstr(report, "## db was degraded for "));
     assert_non_null(strstr(report, "waited for 10.0s, because OnDelete"));
 }
 
@@ -1124,8 +1124,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rollout_whose_pod_stays_unready_is_troubled, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unobserved_deletion_precedes_the_next_release, setup, teardown),
         cmocka_unit_test_setup_teardown(two_change_causes_of_one_generation_are_two_edits, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_operators_rollout_is_the_subject_and_its_wait_ends_with_it, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(the_wait_of_an_operators_rollout_ends_with_it, setup, teardown),
         cmocka_unit_test_setup_teardown(an_adopted_workload_has_one_history, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

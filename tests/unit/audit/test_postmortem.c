@@ -178,9 +178,9 @@ static void a_range_is_summarized_by_its_worst_incident(void **state)
            "exit code 137", "Longest: db-2, 35.0s", "Fewest Ready pods: 2 of 3");
     EXPECT(markdown(*state, whole_set), "## db was degraded for 35.0s", "07:00:20 to 07:00:55 UTC ·",
            "\nPod db-2 went down: OOMKilled (exit code 137)", "after flux deployed",
-           "5.0s after kubectl-patch rolled back", "| NeoSet/db | none | 45.0s | 3 |",
-           "|33333222222222222333322222", "| db-2, down 39.0s", "| Pod/db-1 | 6.0s |", "!older version",
-           "!Close-up");
+           "At 07:00:50 kubectl rolled back", "db-2 was Ready again 5.0s later", "!db-2 had OOMKilled",
+           "| NeoSet/db | none | 45.0s | 3 |", "|33333222222222222333322222", "| db-2, down 39.0s",
+           "| Pod/db-1 | 6.0s |", "!older version", "!Close-up");
     EXPECT(html(*state), "<b>db-1</b>", "<b>Ready replicas</b>", "!<script", "!://");
 }
 
@@ -199,11 +199,12 @@ static void a_pod_or_a_time_range_narrows_the_report(void **state)
     struct audit_filter range = whole_set;
     range.since_us = now(*state) + 30 * US_PER_S;
     write_incident(*state);
-    EXPECT(markdown(*state, (struct audit_filter){.object = "Pod", .name = "db-1"}), "6.0s in 1 pod outage",
-           "!db-2");
+    EXPECT(markdown(*state, (struct audit_filter){.object = "Pod", .name = "db-1"}),
+           "## db-1 was not Ready for 6.0s", "!db-2");
     EXPECT(markdown(*state, range), "degraded for 35.0s", "after flux deployed", "!| helm |");
     range.since_us += 3600 * US_PER_S;
-    EXPECT(markdown(*state, range), "No operation recorded", "Nothing is known after", "!Timeline");
+    EXPECT(markdown(*state, range), "## No incident of db was recorded", "!## Operations",
+           "Nothing is known after", "!Timeline");
 }
 
 static void downtime_and_an_open_outage_are_bounds(void **state)
@@ -221,7 +222,8 @@ static void downtime_and_an_open_outage_are_bounds(void **state)
     journal_fixture_open(&history->fixture);
     lead(history, 3);
     EXPECT(markdown(history, whole_set), "No controller was leading for at most 27.", "| at most 20.",
-           "| 7.0s |", "**How long:** at least", "No recovery recorded for 1 outage");
+           "| 7.0s |", "## db had an outage of unknown length");
+    EXPECT(markdown_of(history, rollout), "**How long:** at least", "No recovery recorded for 1 outage");
 }
 
 static void a_failover_needs_both_journals(void **state)
@@ -243,13 +245,13 @@ static void a_failover_needs_both_journals(void **state)
     pass(first, 2);
     lead(first, 3);
     open_for_reading(first, path);
-    EXPECT(markdown(first, whole_set), "1 operation,", ": completed", "**How long:** 10.0s in 2 pod outages",
+    EXPECT(markdown(first, whole_set), "1 operation,", "| completed |", "## db was degraded for 10.0s",
            "| at most 15.", "22223     ", "!led in between");
     audit_close(&first->audit);
     const char *alone = first->fixture.path;
     assert_int_equal(audit_open(&first->audit, &alone, 1, NULL), 0);
-    EXPECT(markdown(first, whole_set), "**How long:** at least 4.0s", "another controller led in between",
-           "--journal", "!No controller was leading");
+    EXPECT(markdown(first, whole_set), "## db was degraded for at least 4.0s",
+           "another controller led in between", "--journal", "!No controller was leading");
 }
 
 static void the_journal_of_a_standby_is_not_a_quiet_time(void **state)
@@ -260,7 +262,7 @@ static void the_journal_of_a_standby_is_not_a_quiet_time(void **state)
                    &(struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
     struct audit_filter later = whole_set;
     later.since_us = now(history) + US_PER_S;
-    EXPECT(markdown(history, later), "and now, and its journal was not read", "Pod outages unknown");
+    EXPECT(markdown(history, later), "and now, and its journal was not read", "## Outages are not known");
     assert_int_equal(audit_list(&history->audit, &later, NULL), 0);
     assert_non_null(strstr(history->notices, "its journal was not read"));
 }
@@ -384,16 +386,19 @@ static void a_cause_may_be_annotated_after_the_edit(void **state)
 
 static void a_bad_probe_that_was_undone_is_trouble(void **state)
 {
+    int64_t first = 0;
     for (int seconds = 30; seconds > 0; seconds -= 28) {
         int64_t rollout = begin(*state, "rollout", "helm", "db:2");
+        first = first ?: rollout;
         int64_t down_us = down(*state, rollout, "db-2");
         pass(*state, seconds);
         history_end(*state, rollout, "superseded", NULL);
         pass(*state, 20);
         up(*state, 0, "db-2", down_us, seconds + 5);
     }
-    EXPECT(markdown(*state, whole_set), "2 operations, 1 with", "**Why:** db-2 was still not Ready after 30.",
-           "Check the probes");
+    EXPECT(markdown(*state, whole_set), "2 operations, 1 with",
+           "had trouble: db-2 was still not Ready after 30.");
+    EXPECT(markdown_of(*state, first), "**Why:** db-2 was still not Ready after 30.", "Check the probes");
 }
 
 static void a_normal_first_start_is_no_failure(void **state)
@@ -403,8 +408,8 @@ static void a_normal_first_start_is_no_failure(void **state)
     history_answer(*state, JOURNAL_ABSENT, scale, history_intent(*state, scale, "gate", "db-0", "open"), 1,
                    409, "Conflict");
     history_end(*state, scale, "completed", NULL);
-    EXPECT(markdown(*state, whole_set), "0 with recorded trouble", "No failure recorded", "| Unschedulable |",
-           "!Conflict");
+    EXPECT(markdown(*state, whole_set), "0 with recorded trouble", "## No incident");
+    EXPECT(markdown_of(*state, scale), "No failure recorded", "| Unschedulable |", "!Conflict");
 }
 
 static void a_repeated_failure_names_its_first_time(void **state)
@@ -420,8 +425,9 @@ static void a_repeated_failure_names_its_first_time(void **state)
 
 static void a_repair_is_explained(void **state)
 {
-    edit(*state, "repair", "{\"replicas\":3}");
-    EXPECT(markdown(*state, whole_set), "replaced a pod", "who deleted a pod");
+    int64_t repair = history_begin(*state, "repair", "db", "{\"replicas\":3}");
+    history_end(*state, repair, "completed", NULL);
+    EXPECT(markdown_of(*state, repair), "replaced a pod", "who deleted a pod");
 }
 
 static void outage(struct history *history, int64_t operation, const char *pod, int ready, const char *reason,
@@ -560,7 +566,7 @@ static void an_open_outage_lasts_while_its_leader_lives(void **state)
     const char *path = history->fixture.path;
     history->audit.now_us = now(history);
     assert_int_equal(audit_open(&history->audit, &path, 1, NULL), 0);
-    EXPECT(markdown(history, whole_set), "**How long:** at least 50.0s");
+    EXPECT(markdown(history, whole_set), "## db was degraded for at least 50.0s");
     EXPECT(listed(history, (struct audit_filter){.since_us = now(history) - US_PER_S}), "rollout");
 }
 
@@ -602,7 +608,7 @@ static void a_resize_says_that_it_was_withdrawn_or_recreated_nothing(void **stat
                 "completed", NULL);
     EXPECT(markdown(*state, (struct audit_filter){.object = "StatefulSet", .name = "db"}),
            "cancelled after 0ms: data=9Gi is no longer declared",
-           "  - PVCs were expanded, and no recreation");
+           "completed after 0ms: PVCs were expanded, and no recreation");
 }
 
 static void ready_replicas_are_known_after_a_scale(void **state)
@@ -644,8 +650,8 @@ static void a_failover_of_unknown_length_is_not_called_harmless(void **state)
     entry.action = HISTORY_NOTE_PRIMARY_UP;
     journal_append(history->fixture.journal, &entry);
     pass(history, 1);
-    EXPECT(markdown(history, whole_set), "at least 0ms without a primary", "to notice the lost node",
-           "| unknown | 1 |");
+    EXPECT(markdown(history, whole_set), "at least 0ms without a primary", "to notice a lost node",
+           "## db had an outage of unknown length", "| unknown | 1 |");
 }
 
 static char *exported_events(struct history *history, struct audit_filter filter)
@@ -755,7 +761,7 @@ static void a_summary_says_none_only_without_warnings(void **state)
     lead(history, 2);
     history_end(history, rollout, "completed", NULL);
     edit(history, "pause", "{\"replicas\":3}");
-    EXPECT(markdown(history, whole_set), "**Why:** The rollout was interrupted", "!No failure recorded");
+    EXPECT(markdown_of(history, rollout), "**Why:** The rollout was interrupted", "!No failure recorded");
     EXPECT(listed(history, (struct audit_filter){.reason = "interrupted"}), "rollout", "!pause");
     EXPECT(listed(history, (struct audit_filter){.is_troubled = true}), "!rollout");
 }
@@ -902,9 +908,9 @@ static void why_holds_neither_an_eviction_nor_a_wait_for_another_set(void **stat
     journal_wait_end(history->fixture.journal, wait, "done");
     update(history, rollout, "db-0", 9);
     history_end(history, rollout, "completed", NULL);
-    EXPECT(markdown(history, whole_set),
+    EXPECT(markdown_of(history, rollout),
            "**Why:** No error recorded in this rollout. The chronology has other warnings\n- **How",
-           "| info | db waited 1m30s", "## Errors\n\nNone recorded");
+           "| info | db waited 1m30s", "!## Errors");
 }
 
 static void a_rollout_says_what_became_of_its_release(void **state)
@@ -1017,7 +1023,7 @@ static void the_user_who_fixed_a_render_did_not_break_it(void **state)
     notice(history, HISTORY_NOTE_PROBLEM_END, "GitLabCore", "\"reason\":\"RenderFailed\"");
     EXPECT(markdown(history, (struct audit_filter){.namespace = "prod"}),
            "began 4.0s after alice (helm) changed", "!bob (helm) changed",
-           "ended 5.4s after bob (helm) requested the apply");
+           "At 07:01:04 bob (helm) requested the apply", "ended 5.4s later");
 }
 
 /* The leader of the second term has its own journal, which is not read. */
@@ -1048,8 +1054,8 @@ static void a_later_missing_journal_leaves_a_problem_its_end(void **state)
     history_end(history, rollout, "completed", NULL);
     notice(history, HISTORY_NOTE_PROBLEM_END, "NeoSet", "\"reason\":\"WriteFailing\"");
     miss_a_term(history);
-    EXPECT(markdown(history, whole_set), "db had a problem for 24.0s", "ended 4.0s after helm deployed",
-           "WriteFailing ended after 24.0s");
+    EXPECT(markdown(history, whole_set), "db had a problem for 24.0s", "At 07:01:20 helm deployed",
+           "ended 4.0s later", "WriteFailing ended after 24.0s");
 }
 
 static void an_incident_lasts_while_a_pod_is_down(void **state)
@@ -1104,7 +1110,7 @@ static void a_rollback_after_the_last_crash_is_the_response(void **state)
     outage(history, 0, "db-0", 2, "OOMKilled", 6);
     pass(history, 11);
     edit(history, "rollout", "{\"undo\":true,\"actor\":\"bob\"}");
-    EXPECT(markdown(history, whole_set), "11.0s before bob rolled back");
+    EXPECT(markdown(history, whole_set), "Ready again at 07:00:07. At 07:00:18 bob rolled back");
     history->audit.look.format = SHEET_JSONL;
     assert_int_equal(audit_export_incidents(&history->audit, &whole_set, NULL), 0);
     EXPECT(history_take(history), "\"responses\":1,\"last_response\":\"rollback\"");
@@ -1127,7 +1133,7 @@ static void an_edit_splits_a_crash_loop_only_if_it_reached_the_pod(void **state)
         history_end(history, rollout, "completed", NULL);
     }
     EXPECT(markdown(history, whole_set), "3 incidents", "1m02s from start to end",
-           "51.0s after carol rolled back");
+           "carol rolled back db. db-0 was Ready again 51.0s later");
 }
 
 static void a_repair_is_not_credited_with_the_recovery(void **state)
@@ -1140,7 +1146,7 @@ static void a_repair_is_not_credited_with_the_recovery(void **state)
     pass(history, 1);
     up(history, repair, "db-0", down_us, 31);
     history_end(history, repair, "completed", NULL);
-    EXPECT(markdown(history, whole_set), "db-0 was Ready again with no edit of the workload",
+    EXPECT(markdown(history, whole_set), "db-0 was Ready again at 07:00:31, with no edit of the workload",
            "Who deleted it is not recorded");
     EXPECT(html(history), "<g class=\"good\" transform=\"translate(0 0)\"><title>repair",
            "</svg>operation</span>");
@@ -1164,7 +1170,7 @@ static void a_primary_that_comes_back_is_no_change_of_primary(void **state)
 static void a_cleanup_is_not_of_an_older_version(void **state)
 {
     edit(*state, "cleanup", "{}");
-    EXPECT(markdown(*state, whole_set), "!older version", "No pod outage recorded");
+    EXPECT(markdown(*state, whole_set), "!older version", "## No incident of db was recorded");
 }
 
 static void a_lost_pvc_of_another_workload_names_it(void **state)
@@ -1184,10 +1190,10 @@ static void a_report_names_each_lost_node_and_what_it_cannot_know(void **state)
         note(history, 0, "trouble", "db-0", "\"reason\":\"DeletionByPodGC\"");
         pass(history, 60);
     }
-    EXPECT(markdown(history, whole_set), "\nNode a stopped responding", "\nNode b stopped responding",
-           "was down for at least 40.0s", "at least 1m40s from start to end", "once its Node is deleted",
-           "!Change: 1 replica", "Chart db-1.0", "It withholds the old and new values", "logs and alerts",
-           "its user is unknown");
+    EXPECT(markdown(history, whole_set), "db-0 went down on node a: NodeLost\n",
+           "db-0 went down on node b: NodeLost\n", "to notice a lost node", "was down for at least 40.0s",
+           "at least 1m40s from start to end", "once its Node is deleted", "!Change: 1 replica",
+           "Chart db-1.0", "It withholds the old and new values", "logs and alerts", "its user is unknown");
 }
 
 static void a_recreation_for_an_update_reads_as_a_sentence(void **state)
@@ -1312,10 +1318,10 @@ static void a_full_disk_ends_after_its_expansion(void **state)
     pass(history, 600);
     EXPECT(markdown(history, whole_set), "07:01:00 to 07:02:15 UTC", "same volumes, 1 expanded",
            "It was then Ready for 50.0s",
-           "exited 2 times with code 14 on db:2, reporting no space left on device",
+           "exited with code 14, reporting no space left on device, on db:2, 2 times in all",
            "That rollout had completed at 07:00:10",
-           "Ready again 15.0s after PVC data-db-0 was expanded from 1Gi to 5Gi", "- 07:01:31 db-0 was placed",
-           "| 07:01:31 new pod", "(5Gi), after an expansion at 07:02:00",
+           "PVC data-db-0 was expanded from 1Gi to 5Gi. db-0 was Ready again 15.0s later",
+           "- 07:01:31 db-0 was placed", "| 07:01:31 new pod", "(5Gi), after an expansion at 07:02:00",
            "(Blocked) was cleared after 45.0s |", "!- 07:01:30 The condition", "2 → recreated",
            "07:02:45 UTC. 1 ");
 }
@@ -1369,7 +1375,7 @@ static void a_brief_full_outage_does_not_hide_a_long_partial_one(void **state)
     outage(history, repair, "db-0", 1, "PreemptionByScheduler", 6);
     up(history, repair, "db-1", down_us + US_PER_S, 120);
     EXPECT(markdown(history, whole_set), "was down for 9.0s, and was degraded for 2m01s",
-           "db-1 had the longest outage, of 2m00s", "could not be scheduled (Insufficient cpu)",
+           "db-1 had the longest outage, of 2m00s", "could not be scheduled: Insufficient cpu",
            "- 07:01:55 db-0 went down", "none of its own", "!Who deleted it", "!| Pod db-0: Preemption");
 }
 
@@ -1389,8 +1395,8 @@ static void a_stall_is_named_in_the_headline(void **state)
     pass(*state, 60);
     begin(*state, "rollout", "helm", "db:2");
     notice(*state, "problem-end", "NeoSet", "\"reason\":\"Stalled\"");
-    EXPECT(markdown(*state, whole_set), "## db was stalled for 1m00s",
-           "The incident ended when helm deployed");
+    EXPECT(markdown(*state, whole_set), "## db was stalled for 1m00s", "At 07:01:00 helm deployed",
+           "The incident ended at 07:01:00");
 }
 
 static void a_probe_that_returns_to_its_default_shows_that_value(void **state)
@@ -1404,9 +1410,9 @@ static void a_rollback_is_not_credited_with_the_end_of_a_later_failure(void **st
     write_incident(*state);
     pass(*state, 100);
     outage(*state, 0, "db-0", 2, "NodeLost", 60);
-    EXPECT(
-        markdown(*state, whole_set), "recovered 5.0s after kubectl-patch rolled back",
-        "failed again at 07:02:35: Pod db-0 went down: NodeLost. db-0 was Ready again with no further edit");
+    EXPECT(markdown(*state, whole_set), "recovered 5.0s after kubectl rolled back",
+           "failed again at 07:02:35: Pod db-0 went down: NodeLost. db-0 was Ready again at 07:03:35, with "
+           "no further edit");
 }
 
 static void crash_and_start(struct history *history)

@@ -309,7 +309,8 @@ static void an_unobserved_failover_lies_between_two_leaders(void **state)
     assert_in_range(first_failover_us("up"), started_us, started_us + 5 * US_PER_S);
     EXPECT_ROWS("failover mysql-2 mysql-1 at_most", audit_list, only_troubled, "kind", "from", "to",
                 "outage_bound");
-    EXPECT(postmortem(), "**How long:** at most 2m", "Happened between ", "!Began at");
+    EXPECT(postmortem(), "## mysql had no primary for at most 2m");
+    EXPECT(postmortem_of_last("failover"), "**How long:** at most 2m", "Happened between ", "!Began at");
 }
 
 static void a_kill_loses_no_failover_that_the_status_shows(void **state)
@@ -525,7 +526,8 @@ static void a_long_switchover_is_the_reason_and_ends_well(void **state)
     assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'wait_end' AND reason <> 'done'"),
                         "0");
     read_journals(scene);
-    EXPECT(postmortem(), "**Why:** mysql-2 waited ", "until it is no longer the primary", "!abandoned");
+    EXPECT(postmortem_of_last("rollout"), "**Why:** mysql-2 waited ", "until it is no longer the primary",
+           "!abandoned");
 }
 
 /* --- changes of leader ------------------------------------------------------------------------------ */
@@ -632,7 +634,7 @@ static void a_drain_is_no_trouble_of_a_creation_that_waited_for_a_node(void **st
                 "outcome", "reason");
 }
 
-static void a_drain_does_not_outrank_a_longer_outage(void **state)
+static void a_drain_and_a_handover_are_no_incident(void **state)
 {
     struct scene *scene = running(state);
     patch_set(scene,
@@ -645,7 +647,7 @@ static void a_drain_does_not_outrank_a_longer_outage(void **state)
     evict(scene, POD(0));
     seconds(scene, 60);
     read_journals(scene);
-    EXPECT(postmortem(), "**What:** rollout", "EvictionByEvictionAPI on ", "!NoLeader");
+    EXPECT(postmortem(), "## mysql was degraded for 1m50s\n", "EvictionByEvictionAPI on ", "!NoLeader");
 }
 
 /* --- repairs and edits ------------------------------------------------------------------------------ */
@@ -815,7 +817,7 @@ static void a_healthy_rollout_takes_a_dozen_rows(void **state)
                 "pod-down; pod-up; ended",
                 audit_export_events, since, "event");
     EXPECT(events(), "!warning", "!error");
-    EXPECT(postmortem(), "**Why:** No failure recorded", "## Chronology",
+    EXPECT(postmortem(), "ms, in updates\n", "!None recorded", "## Chronology",
            "3 pods updated (mysql-2, mysql-1, mysql-0)", "!was edited");
 }
 
@@ -829,8 +831,8 @@ static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
     read_journals(scene);
     EXPECT(events(), "pvc-deleted warning PersistentVolumeClaim/data-mysql-2",
            "pod-removed info Pod/mysql-2");
-    EXPECT(postmortem(), "**What:** scale: 3 → 2", "  - PVC data-mysql-2 was left to the garbage collector",
-           "!No failure recorded");
+    EXPECT(postmortem_of_last("scale"), "**What:** scale: 3 → 2",
+           "  - PVC data-mysql-2 was left to the garbage collector", "!No failure recorded");
     CLEANUP_FREE char *scale = rows(audit_list, (struct audit_filter){.kind = "scale", .limit = 1},
                                     (const char *const[]){"id", NULL});
     CLEANUP_FREE char *row = xasprintf("pvc-deleted %s neoset-controller;", scale);
@@ -856,7 +858,7 @@ static void a_deletion_names_the_pvcs_that_it_destroys(void **state)
 {
     EXPECT(events_of_deletion(state, "Background"), "pvc-deleted warning PersistentVolumeClaim/data-mysql-0",
            "pvc-deleted warning PersistentVolumeClaim/data-mysql-2");
-    EXPECT(postmortem(), "  - PVC data-mysql-1 was left to the garbage collector");
+    EXPECT(postmortem(), "\nPVC data-mysql-1 was left to the garbage collector");
 }
 
 static void a_deletion_that_orphans_destroys_no_pvc(void **state)
@@ -874,7 +876,7 @@ static void undo_during_hook(struct scene *scene)
     set_image(scene, "mysql:8.0");
     read_journals(scene);
     EXPECT_ROWS("rollout mysql:8.1", audit_list, only_troubled, "kind", "to");
-    EXPECT(postmortem(), "**Why:** The afterUpdate hook for mysql-");
+    EXPECT(postmortem(), "had trouble: The afterUpdate hook for mysql-");
     EXPECT(events(), "hook-abandoned warning Pod/mysql-");
 }
 
@@ -1060,7 +1062,7 @@ int main(void)
         report_test(a_new_leader_continues_a_rollout_that_rests),
         report_test(a_dead_leader_is_the_reason_of_an_outage),
         report_test(a_drain_is_no_trouble_of_a_creation_that_waited_for_a_node),
-        report_test(a_drain_does_not_outrank_a_longer_outage),
+        report_test(a_drain_and_a_handover_are_no_incident),
         report_test(an_open_repair_has_the_outage_of_its_pod),
         report_test(a_repair_ends_while_a_hook_hangs),
         report_test(an_edit_of_a_hook_shows_its_images),

@@ -1,31 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The first screen of a postmortem. */
+ * The four answers about one operation: who, what, why and how long. */
 #include "audit/model/resize.h"
 #include "audit/postmortem/chart.h"
 #include "audit/report/rows.h"
 #include "base/time_text.h"
 #include "journal/history.h"
-#include "neoset/model/observed/waits.h"
 
-enum { CHANGES_SHOWN = 3, EVENTS_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
-
-void answer_say(struct answer *answer, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
-    if (answer->is_remark) {
-        document_note(answer->document, "%s", text);
-        return;
-    }
-    document_markup(answer->document, strlen(text) > HEADLINE_BYTES_MAX ? "<dd class=\"long\">" : "<dd>",
-                    answer->has_headline ? "  - " : " ");
-    document_text(answer->document, "%s", text);
-    document_markup(answer->document, "</dd>", "\n");
-    answer->has_headline = true;
-}
+enum { CHANGES_SHOWN = 3, EVENTS_SHOWN = 3 };
 
 /* The rollout that took the primary of this failover down, or NULL. */
 static const struct model_operation *rollout_of(const struct review *review,
@@ -73,22 +55,21 @@ static void say_who_continued(struct answer *answer, const struct review *review
 static void answer_who(struct answer *answer, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
-    const struct model_operation *rollout = focus ? rollout_of(review, focus) : NULL;
+    const struct model_operation *rollout = rollout_of(review, focus);
     if (rollout)
         focus = rollout;
-    const struct model_outage *change = focus ? model_primary_change_of(focus) : NULL;
+    const struct model_outage *change = model_primary_change_of(focus);
     if (change && !model_primary_went_down(change)) {
         say_who_moved_label(answer, review, change);
         return;
     }
-    if (focus && focus->is_unplanned && !model_is_pod_deletion(focus)) {
+    if (focus->is_unplanned && !model_is_pod_deletion(focus)) {
         answer_say(answer, "No change to %s was under way", change ? "the primary" : "this pod");
         return;
     }
-    CLEANUP_FREE char *who = focus ? phrase_who(focus->user, focus->actor) : NULL;
+    CLEANUP_FREE char *who = phrase_who(focus->user, focus->actor);
     answer_say(answer, "%s", text_or(who, "Not recorded"));
-    if (!focus)
-        return;
+
     if (model_is_pod_repair(focus) || model_is_pod_deletion(focus))
         answer_say(answer,
                    "Only the API server's audit log shows who deleted a pod or requested its eviction");
@@ -106,99 +87,12 @@ static void answer_who(struct answer *answer, const struct review *review)
                    undoer ? " by " : "", text_or(undoer, ""));
 }
 
-static void say_event(struct answer *answer, const struct review *review, const struct event *event)
-{
-    struct phrase time = phrase_time(review, event->at_us);
-    if (review->worst ? incident_has_event(review->worst, event)
-                      : !review->focus || review_is_of_focus(review, event)) {
-        answer_say(answer, "%s, at %s", event->message, time.text);
-        return;
-    }
-    CLEANUP_FREE char *owner = review_is_wide(review) && event->owner
-                                   ? phrase_object(review, NULL, event->namespace, event->owner)
-                                   : NULL;
-    answer_say(answer, "Outside this %s%s%s: %s, at %s", review->worst ? "incident" : "operation",
-               owner ? ", for " : "", owner ?: "", event->message, time.text);
-}
-
-/* The scale-down was taken back before the garbage collector could delete the PVC. */
-static bool is_pvc_kept(const struct events *events, const struct event *event)
-{
-    if (event->type != EVENT_PVC_DELETED)
-        return false;
-    for (const struct event *later = event + 1; later < events->items + events->count; later++)
-        if (str_equal(later->name, event->name) && str_equal(later->namespace, event->namespace))
-            return later->type == EVENT_PVC_RETENTION;
-    return false;
-}
-
-/* The first events of one type, of the summary's operation or of the whole scope. */
-static void say_events(struct answer *answer, const struct review *review, enum event_type type,
-                       bool is_of_focus)
-{
-    const struct events *events = &review->chronology.events;
-    size_t count = 0;
-    for (size_t i = 0; i < events->count; i++) {
-        const struct event *event = &events->items[i];
-        bool is_moment =
-            review->worst && incident_has_event(review->worst, event) && type == EVENT_PVC_RECREATED;
-        if (event->type == type && !is_moment && (!is_of_focus || review_is_of_focus(review, event)) &&
-            !is_pvc_kept(events, event) && count++ < EVENTS_SHOWN)
-            say_event(answer, review, event);
-    }
-    if (count > EVENTS_SHOWN)
-        answer_say(answer, "And %zu more like that", count - EVENTS_SHOWN);
-}
-
-void answer_say_lost_pvcs(struct answer *answer, const struct review *review)
-{
-    say_events(answer, review, EVENT_PVC_DELETED, false);
-    say_events(answer, review, EVENT_PVC_RECREATED, false);
-}
-
-void answer_say_stops(struct answer *answer, const struct review *review)
-{
-    const struct members *members = &review->incidents.members;
-    size_t shown = 0;
-    for (size_t i = 0; i < members->workload_count; i++) {
-        const struct workload *workload = &members->workloads[i];
-        for (size_t k = workload->down_count; k-- > 0;) {
-            const struct workload_down *stop = &workload->downs[k];
-            bool is_for_good = stop->kind == WORKLOAD_DELETED && !stop->wanted_us;
-            if ((stop->kind != WORKLOAD_SCALED && !is_for_good) ||
-                !review_overlaps(review, stop->since_us, is_for_good ? stop->since_us : stop->until_us) ||
-                !model_filter_covers(&review->scope, workload->owner, NULL, NULL) || shown++ >= EVENTS_SHOWN)
-                continue;
-            CLEANUP_FREE char *name = phrase_object(review, NULL, workload->namespace, workload->owner);
-            struct phrase since = phrase_time(review, stop->since_us);
-            if (is_for_good)
-                answer_say(answer, "%s was deleted, and has had no Ready pod since %s", name, since.text);
-            else
-                answer_say(answer, "%s was scaled to 0, and was stopped for %s from %s", name,
-                           phrase_duration(stop->until_us - stop->since_us,
-                                           stop->has_recovered ? stop->bound : BOUND_AT_LEAST)
-                               .text,
-                           since.text);
-        }
-    }
-    if (shown > EVENTS_SHOWN)
-        answer_say(answer, "And %s", phrase_count(shown - EVENTS_SHOWN, "more stop").text);
-}
-
 static void answer_what(struct answer *answer, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
-    if (!focus) {
-        answer_say(answer, "No operation recorded");
-        return;
-    }
     CLEANUP_FREE char *change = phrase_goal(focus);
     CLEANUP_FREE char *event = phrase_event(focus);
-    CLEANUP_FREE char *object =
-        phrase_object(review, focus->record.object, focus->record.namespace, focus->record.name);
     answer_say(answer, "%s", event);
-    if (review_is_wide(review))
-        answer_say(answer, "Of %s", object);
     const struct model_operation *rollout = rollout_of(review, focus);
     if (rollout) {
         CLEANUP_FREE char *during = phrase_event(rollout);
@@ -226,7 +120,7 @@ static void answer_what(struct answer *answer, const struct review *review)
         answer_say(answer, "It is waiting, because %s holds it back", focus->hold.by);
     if (focus->only_expanded)
         answer_say(answer, RESIZE_ONLY_EXPANDED);
-    say_events(answer, review, EVENT_HOOK_POSTPONED, true);
+    answer_say_events(answer, review, EVENT_HOOK_POSTPONED, true);
     answer_say_lost_pvcs(answer, review);
 }
 
@@ -241,8 +135,7 @@ static const struct event *first_error(const struct review *review)
 static bool overlaps_focus(const struct review *review, int64_t since_us, int64_t until_us)
 {
     const struct model_operation *focus = review->focus;
-    return !focus ||
-           (since_us < review_end_us(review, focus) && (until_us == 0 || until_us > model_edit_us(focus)));
+    return (since_us < review_end_us(review, focus) && (until_us == 0 || until_us > model_edit_us(focus)));
 }
 
 /* What held the summary's operation up: its long waits, and the times without a leader. */
@@ -250,7 +143,7 @@ static void say_delays(struct answer *answer, const struct review *review)
 {
     const struct events *events = &review->chronology.events;
     size_t count = 0;
-    for (size_t i = 0; review->focus && !review->focus->is_unplanned && i < events->count; i++) {
+    for (size_t i = 0; !review->focus->is_unplanned && i < events->count; i++) {
         const struct event *event = &events->items[i];
         bool has_waited = event->type == EVENT_LONG_WAIT && event->severity != EVENT_INFO &&
                           review_is_of_focus(review, event);
@@ -264,7 +157,7 @@ static void say_delays(struct answer *answer, const struct review *review)
         answer_say(answer, "And %s", phrase_count(count - EVENTS_SHOWN, "more delay").text);
     /* An abandoned hook has a warning of its own. */
     const struct hook_attempts *hooks = &review->chronology.hooks;
-    for (size_t i = 0; review->focus && review->focus->is_undone && i < hooks->count; i++) {
+    for (size_t i = 0; review->focus->is_undone && i < hooks->count; i++) {
         const struct hook_attempt *attempt = &hooks->items[i];
         if (attempt->result != ATTEMPT_SUCCEEDED || attempt->ended_us <= review->focus->record.ended_us ||
             !model_has_part(review->focus, attempt->operation))
@@ -277,13 +170,24 @@ static void say_delays(struct answer *answer, const struct review *review)
 /* "What" names the PVCs, and say_delays() the waits. */
 static bool may_explain(const struct review *review, const struct event *event)
 {
-    if (event->severity == EVENT_INFO || !review->focus)
-        return event->severity != EVENT_INFO && event->type != EVENT_GAP;
-    return review_is_of_focus(review, event) && event->type != EVENT_LONG_WAIT &&
-           event->type != EVENT_PVC_DELETED && event->type != EVENT_PVC_RECREATED;
+    return event->severity != EVENT_INFO && review_is_of_focus(review, event) &&
+           event->type != EVENT_LONG_WAIT && event->type != EVENT_PVC_DELETED &&
+           event->type != EVENT_PVC_RECREATED;
 }
 
-/* For an operation without trouble, or a report without an operation. */
+static void say_incident(struct answer *answer, const struct review *review, const struct incident *incident)
+{
+    const char *text = incident->signs->text;
+    int64_t after_us = incident->time.since_us - review->focus->record.ended_us;
+    if (review->focus->record.ended_us && after_us > 0)
+        answer_say(answer, "An incident began %s after it ended: %.*s",
+                   phrase_duration(after_us, BOUND_EXACT).text, phrase_fact_length(text), text);
+    else
+        answer_say(answer, "An incident began at %s: %.*s", phrase_time(review, incident->time.since_us).text,
+                   phrase_fact_length(text), text);
+}
+
+/* For an operation without trouble. */
 static void say_worst_event(struct answer *answer, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
@@ -296,19 +200,19 @@ static void say_worst_event(struct answer *answer, const struct review *review)
         if (may_explain(review, event) && (!worst || event->severity > worst->severity))
             worst = event;
     }
-    if (focus && focus->cancellation)
+    if (focus->cancellation)
         answer_say(answer, "Cancelled: %s", focus->cancellation);
     if (worst)
-        say_event(answer, review, worst);
+        answer_say_event(answer, review, worst);
     say_delays(answer, review);
-    for (size_t i = 0; focus && i < MIN(review->incidents.count, EVENTS_SHOWN); i++)
-        answer_say_incident(answer, review, &review->ranked[i]);
+    for (size_t i = 0; i < MIN(review->incidents.count, EVENTS_SHOWN); i++)
+        say_incident(answer, review, &review->ranked[i]);
     for (size_t i = 0; !answer->has_headline && i < review->gap_count; i++)
         if (overlaps_focus(review, review->gaps[i].since_us, review->gaps[i].until_us))
             answer_say(answer, "Not known. %s", review->gaps[i].text);
-    if (focus && (!focus->is_recorded || focus->observed.is_found))
+    if ((!focus->is_recorded || focus->observed.is_found))
         answer_say(answer, "Pod trouble not recorded");
-    else if (!answer->has_headline && focus && has_others)
+    else if (!answer->has_headline && has_others)
         answer_say(answer, "No error recorded in this %s. The chronology has other warnings",
                    phrase_noun(focus));
     else if (!answer->has_headline)
@@ -345,16 +249,16 @@ static const char *find_lost_node(const struct model_notes *notes)
 static void answer_why(struct answer *answer, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
-    if (focus && model_failover_of(focus)) {
+    if (model_failover_of(focus)) {
         say_failover_reason(answer, model_failover_of(focus));
         return;
     }
-    if (focus && model_overlap_of(focus)) {
+    if (model_overlap_of(focus)) {
         answer_say(answer,
                    "A pod became a Ready primary before another lost that label. Check the database's logs");
         return;
     }
-    if (!focus || !model_is_troubled(focus)) {
+    if (!model_is_troubled(focus)) {
         say_worst_event(answer, review);
         return;
     }
@@ -444,28 +348,10 @@ static void say_start(struct answer *answer, const struct review *review)
                    failover && failover->bound != BOUND_EXACT ? " or earlier" : "");
 }
 
-/* The journal does not list a group's members, but they share a namespace. */
-void answer_say_group(struct answer *answer, const struct review *review)
-{
-    for (size_t i = 0; !review_is_wide(review) && i < review->activity_count; i++) {
-        const struct journal_entry *begin = review->activities[i].begin;
-        if (!str_equal(begin->action, WAIT_TURN))
-            continue;
-        char since[TIME_TEXT_SIZE];
-        time_format_seconds(begin->at_us, since);
-        CLEANUP_FREE char *namespace = str_shell_word(text_or(begin->namespace, ""));
-        answer_say(
-            answer,
-            "This NeoSet took turns with others. To see them all: neoset-audit postmortem -n %s --since %s",
-            namespace, since);
-        return;
-    }
-}
-
 /* The other figures, the timeline and the tables end with the operation. */
 static void say_later_incidents(struct answer *answer, const struct review *review)
 {
-    for (size_t i = 0, shown = 0; review->is_about_operation && i < review->incidents.count; i++) {
+    for (size_t i = 0, shown = 0; i < review->incidents.count; i++) {
         const struct incident *incident = &review->ranked[i];
         if (incident->time.since_us >= review->scope.until_us && incident->impact.outage_count > 0 &&
             shown++ < EVENTS_SHOWN)
@@ -481,8 +367,8 @@ static void say_later_incidents(struct answer *answer, const struct review *revi
 static void answer_how_long(struct answer *answer, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
-    bool has_outages = focus && focus->notes.outage_count > 0;
-    const struct model_outage *overlap = focus ? model_overlap_of(focus) : NULL;
+    bool has_outages = focus->notes.outage_count > 0;
+    const struct model_outage *overlap = model_overlap_of(focus);
     if (overlap) {
         answer_say(answer, "%s with too many primaries",
                    phrase_duration(overlap->up_us - overlap->down_us, overlap->bound).text);
@@ -490,21 +376,21 @@ static void answer_how_long(struct answer *answer, const struct review *review)
     }
     if (has_outages)
         say_outages(answer, review, &focus->notes);
-    if (focus && focus->notes.failover_count > 0)
+    if (focus->notes.failover_count > 0)
         say_failovers(answer, &focus->notes);
-    if (focus && focus->absent_us)
+    if (focus->absent_us)
         answer_say(answer, "%s without a working StatefulSet",
                    phrase_duration(focus->absent_us, BOUND_EXACT).text);
-    if (focus && focus->is_unplanned)
+    if (focus->is_unplanned)
         say_start(answer, review);
-    else if (focus && focus->is_edit)
+    else if (focus->is_edit)
         answer_say(answer, "%s %s",
                    focus->observed.lacks_start ? "Not observed. It happened after" : "Recorded at",
                    phrase_time(review, focus->record.begun_us).text);
     else if (focus)
         answer_say(answer, "The %s took %s", phrase_kind(focus), phrase_took(review, focus).text);
-    bool is_harmless = !has_outages && !overlap && !(focus && model_failover_of(focus));
-    if (is_harmless && focus && !review->lacks_outages && review->notes.outage_count > 0)
+    bool is_harmless = !has_outages && !overlap && !(model_failover_of(focus));
+    if (is_harmless && !review->lacks_outages && review->notes.outage_count > 0)
         answer_say(answer, "No pod outage is attributed to this %s", phrase_noun(focus));
     else if (is_harmless)
         answer_say(answer, "%s", review->lacks_outages ? "Pod outages unknown" : "No pod outage recorded");
@@ -513,40 +399,10 @@ static void answer_how_long(struct answer *answer, const struct review *review)
     answer_say_group(answer, review);
 }
 
-static void add_subtitle(struct document *document, const struct review *review)
+static void add_outcome(struct document *document, const struct review *review)
 {
     const struct model_operation *focus = review->focus;
-    const struct audit_filter *scope = &review->scope;
-    int64_t since_us = scope->since_us && !review->is_about_operation ? scope->since_us : review->first_us ?: scope->since_us;
     document_markup(document, "<p class=\"note\">", "\n");
-    document_text(
-        document, "This report covers %s to %s.",
-        since_us ? phrase_date(review, since_us).text : "the first entry",
-        phrase_date(review, scope->until_us ?: MAX(since_us, review->known_until_us ?: review->audit->now_us))
-            .text);
-    size_t troubled = 0;
-    for (size_t i = 0; i < review->operation_count; i++)
-        troubled += model_is_troubled(&review->operations[i]);
-    /* An incident can lie outside any operation. */
-    if (focus && !review->is_about_operation && (troubled > 0 || !review->worst))
-        document_text(document, " %s, %zu with recorded trouble.",
-                      phrase_count(review->operation_count, "operation").text, troubled);
-    if (review->worst)
-        document_text(document, " %s.", phrase_count(review->incidents.count, "incident").text);
-    document_markup(document, "</p>\n", "\n");
-}
-
-static void add_focus(struct document *document, const struct review *review)
-{
-    const struct model_operation *focus = review->focus;
-    if (!focus)
-        return;
-    if (review_is_wide(review))
-        document_heading(document, "The worst event");
-    document_markup(document, "<p class=\"note\">", "\n");
-    if (!review->is_about_operation)
-        document_text(document, "The summary is about %s %s. ", phrase_kind(focus),
-                      phrase_id(review, focus->parts[0]).text);
     document_text(document, "Outcome: ");
     document_badge(document, audit_tone_of(audit_outcome_text(&focus->record)),
                    phrase_outcome(review, focus));
@@ -555,28 +411,14 @@ static void add_focus(struct document *document, const struct review *review)
     document_markup(document, "</p>\n", "\n");
 }
 
-void postmortem_caveats(struct document *document, const struct review *review)
-{
-    if (review->caveat_count == 0)
-        return;
-    document_markup(document, "<aside>", "");
-    document_heading(document, "Gaps in the record");
-    document_markup(document, "<ul>\n", "\n");
-    for (size_t i = 0; i < review->caveat_count; i++) {
-        document_markup(document, "<li>", "- ");
-        document_text(document, "%s.", review->caveats[i]);
-        document_markup(document, "</li>\n", "\n");
-    }
-    document_markup(document, "</ul></aside>\n", "");
-}
-
-static void add_cards(struct document *document, const struct review *review)
+void postmortem_answers(struct document *document, const struct review *review)
 {
     static const struct {
         const char *title;
         void (*write)(struct answer *answer, const struct review *review);
     } cards[] = {
         {"Who", answer_who}, {"What", answer_what}, {"Why", answer_why}, {"How long", answer_how_long}};
+    add_outcome(document, review);
     document_markup(document, "<dl>\n", "\n");
     for (size_t i = 0; i < ARRAY_SIZE(cards); i++) {
         document_markup(document, "<div><dt>", "- **");
@@ -586,38 +428,4 @@ static void add_cards(struct document *document, const struct review *review)
         document_markup(document, "</div>\n", "");
     }
     document_markup(document, "</dl>\n", "");
-}
-
-void postmortem_summary(struct document *document, const struct review *review)
-{
-    const struct audit_filter *scope = &review->scope;
-    CLEANUP_BUF struct buf title = BUF_INIT(4096);
-    if (review->is_about_operation)
-        buf_addf(&title, "%s %s of ", phrase_kind(review->focus),
-                 phrase_id(review, review->focus->parts[0]).text);
-    if (scope->object)
-        buf_addf(&title, "%s/%s", scope->object, scope->name);
-    else if (scope->object_count == 2 && str_equal(scope->objects[0].name, scope->objects[1].name))
-        buf_addf(&title, "%s and %s %s", scope->objects[0].kind, scope->objects[1].kind,
-                 scope->objects->name);
-    else
-        buf_add_text(&title, scope->object_count ? phrase_count(scope->object_count, "object").text
-                                                 : "All workloads");
-    if (scope->namespace && *scope->namespace)
-        buf_addf(&title, " in %s", scope->namespace);
-    CLEANUP_FREE char *headline = review->worst ? incident_headline(review, review->worst) : NULL;
-    document_begin(document, buf_text(&title), headline);
-    document_markup(document, CHART_SVG_PATTERNS, "");
-    if (review->worst)
-        postmortem_worst_incident(document, review);
-    add_subtitle(document, review);
-    if (!review->worst) {
-        add_focus(document, review);
-        add_cards(document, review);
-        postmortem_caveats(document, review);
-        postmortem_charts(document, review);
-    }
-    postmortem_incidents(document, review);
-    if (review_is_wide(review) || (review->downtime_count > 0 && !str_equal(scope->object, "Pod")))
-        postmortem_downtime(document, review);
 }
