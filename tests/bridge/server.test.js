@@ -149,6 +149,12 @@ test('marks a skipped NeoSet until it is tried again', async (t) => {
   await until(row, /^false..$/);
 });
 
+test('works without permission to read Events', async (t) => {
+  const scene = await open(t, '403,verb=any,resource=events,times=0');
+  await until(() => scene.requests().map(({ responseStatus }) => responseStatus?.code).join(), /403.*403/);
+  assert.doesNotMatch((await send(scene, 'api/state')).text, /forbidden/i);
+});
+
 test('refuses a port that is taken or invalid', async (t) => {
   const scene = await open(t);
   for (const [port, expected] of [[new URL(scene.url).port, 1], ['65536', 64]]) {

@@ -169,8 +169,9 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_deleting && set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (the adoption is being undone)", set->namespace);
     if (set->is_deleting)
-        return xasprintf("kubectl get neo/%s -n %s -o yaml   (check metadata.finalizers)", set->name,
-                         set->namespace);
+        return xasprintf("kubectl get neo/%s -n %s -o yaml   (check metadata.finalizers, but do not remove "
+                         "`orphan`: that deletes every pod)",
+                         set->name, set->namespace);
     CLEANUP_FREE char *away = set_view_away(set, journals);
     if (away)
         return next_of_away(set, journals);

@@ -290,6 +290,17 @@ static void a_lost_node_is_named_instead_of_undo(void **state)
     }
 }
 
+static void the_advice_for_a_terminating_set_protects_its_pods(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *object = set_of("", ROLLING);
+    json_add_str(json_get(object, "metadata"), "deletionTimestamp", "2026-11-30T07:58:00Z");
+    struct set_view set;
+    set_view_make(object, &set);
+    CLEANUP_FREE char *next = set_view_next(&set, &(struct pod_views){0}, NULL);
+    assert_non_null(strstr(next, "do not remove `orphan`"));
+}
+
 static void malformed_objects_are_shown_as_far_as_they_go(void **state)
 {
     (void)state;
@@ -455,6 +466,7 @@ int main(void)
         cmocka_unit_test(pods_of_others_are_not_shown),
         cmocka_unit_test(names_the_command_that_helps),
         cmocka_unit_test(a_lost_node_is_named_instead_of_undo),
+        cmocka_unit_test(the_advice_for_a_terminating_set_protects_its_pods),
         cmocka_unit_test(malformed_objects_are_shown_as_far_as_they_go),
         history_test(reports_are_as_agreed),
         history_test(a_revision_has_the_changes_from_the_one_that_it_replaced),
