@@ -59,7 +59,9 @@ int64_t node_lost_from_us(const struct cached_pod *pod)
         return pod->deletion_us > 0 && !has_stopped(pod) ? pod->deletion_us + KILLED_US : INT64_MAX;
     if (ignores_patch(pod))
         return pod->state->at_us + SYNC_US;
-    return ignores_open_gate(pod) ? MAX(pod->gate_changed_us, pod->ready_changed_us) + SYNC_US : INT64_MAX;
+    /* When a probe passes, the kubelet first posts Ready from its cached copy of the gate, however old. */
+    int64_t posted_us = MAX(pod->ready_changed_us, pod->containers_changed_us);
+    return ignores_open_gate(pod) ? MAX(pod->gate_changed_us, posted_us) + SYNC_US : INT64_MAX;
 }
 
 /* The taint releases a pod only once it is terminating, and does not delete one that tolerates it. */
