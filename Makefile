@@ -182,7 +182,7 @@ $(TESTS): EXTRA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka -lssl $(TEST
 $(TESTS): $(BUILD)/%: $(if $(filter guards,$(VARIANT)),$(BASE),$(BUILD))/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 
-$(BUILD)/tests/days/test_days: $(call object,$(filter-out tests/days/test_%.c,$(wildcard tests/days/*.c)))
+$(BUILD)/tests/days/test_days $(BUILD)/tests/days/test_scripted_days: $(call object,$(filter-out tests/days/test_%.c,$(wildcard tests/days/*.c)))
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
 $(BUILD)/tests/sim/test_look_back $(BUILD)/tests/sim/test_settings: $(call object,$(filter-out tests/sim/test_%.c %/main.c,$(wildcard tests/sim/*.c)))
 

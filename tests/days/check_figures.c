@@ -91,7 +91,11 @@ static void check_downtime(struct check *check, const char *what, const cJSON *r
     const cJSON *outage = NULL;
     cJSON_ArrayForEach (outage, check->reports->outages)
         has_open_outage |= check->day->settings.has_standbys && !json_str(outage, "up");
-    if (row && !row_is_exact(row) && !has_open_outage &&
+    /* No journal has the states of a prefetch pod, so its failure lasted at most as long as its rollout. */
+    bool is_prefetch = strstr(json_str(row, "first") ?: "", "-prefetch-") &&
+                       str_equal(json_str(row, "bound"), "at_most") &&
+                       row_seconds(row, "below_desired_s") <= 0;
+    if (row && !row_is_exact(row) && !has_open_outage && !is_prefetch &&
         check_is_fully_recorded(check, period_widen(range, EDGE_US)))
         check_fail(check, "%s is %s, although all of it was recorded", what,
                    json_str(row, "bound") ?: "without a bound");

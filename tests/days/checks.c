@@ -34,10 +34,26 @@ bool check_is_fully_recorded(const struct check *check, struct period period)
     return recorders_saw(day, period);
 }
 
-static bool may_be_incident(const struct day *day, struct period period)
+/* A NeoSet's pod was down in this time when a controller took over, after ten seconds without one. */
+static bool waited_for_leader(const struct day *day, struct period time)
+{
+    for (size_t i = 1; day->settings.is_neoset && i < day->gap_count; i++) {
+        struct period gap = day->gaps[i], end = {gap.until_us - 2 * EDGE_US, gap.until_us};
+        if (gap.until_us - gap.since_us < 10 * US_PER_S || !period_overlaps(end, time))
+            continue;
+        for (const struct level *level = day->truth.levels; level < day->truth.levels + day->truth.count;
+             level++)
+            if (period_overlaps(level->time, end) && level->started & ~level->serving)
+                return true;
+    }
+    return false;
+}
+
+static bool may_be_incident(const struct day *day, const cJSON *row, struct period period)
 {
     for (size_t i = 0; i < day->episode_count; i++)
-        if (day->episodes[i].may_be_incident &&
+        if ((day->episodes[i].may_be_incident || (str_equal(json_str(row, "reason"), "NoLeader") &&
+                                                  waited_for_leader(day, day->episodes[i].time))) &&
             period_overlaps(day->episodes[i].time, period_widen(period, EDGE_US)))
             return true;
     return false;
@@ -56,13 +72,13 @@ static void check_incident(struct check *check, const cJSON *row)
     const struct day *day = check->day;
     struct period time = row_period(day, row, "begun", "ended");
     const char *fault = NULL;
-    if (!may_be_incident(day, time))
+    if (!may_be_incident(day, row, time))
         fault = "invented";
     else if (!json_str(row, "ended"))
         fault = "endless";
     else if ((row_is_exact(row) || str_equal(json_str(row, "bound"), "at_least")) &&
-             !(may_be_incident(day, (struct period){time.since_us, time.since_us}) &&
-               may_be_incident(day, (struct period){time.until_us, time.until_us})))
+             !(may_be_incident(day, row, (struct period){time.since_us, time.since_us}) &&
+               may_be_incident(day, row, (struct period){time.until_us, time.until_us})))
         fault = "overlong";
     if (fault)
         check_fail(check, "%s: the incident from %s to %s (%s), in %s", fault, day_clock(time.since_us).text,

@@ -51,7 +51,7 @@ void day_wait(struct day *day, int seconds)
     }
 }
 
-void day_play(struct day *day)
+void day_begin(struct day *day)
 {
     PRE(day->settings.start == START_FIRST || !day->settings.is_neoset);
     cluster_make(day);
@@ -59,12 +59,22 @@ void day_play(struct day *day)
     if (day->settings.start == START_FIRST)
         recorders_start_in(day, 0);
     day_wait(day, 20);
-    episodes_play(day);
+}
+
+void day_end(struct day *day)
+{
     day->disrupt_us = 0;
     recorders_start_in(day, 0);
     day_wait(day, 120);
     recorders_stop(day);
     day->time.until_us = cluster_now_us(day);
+}
+
+void day_play(struct day *day)
+{
+    day_begin(day);
+    episodes_play(day);
+    day_end(day);
 }
 
 void day_free(struct day *day)

@@ -76,6 +76,9 @@ struct day {
 /* day.c. The caller may change the settings before it plays the day. */
 struct day *day_draw(unsigned seed);
 void day_play(struct day *day);
+/* Instead of day_play(), around the steps of a scripted day. */
+void day_begin(struct day *day);
+void day_end(struct day *day);
 void day_free(struct day *day);
 int day_between(struct day *day, int low, int high);
 bool day_one_in(struct day *day, int count);
@@ -111,5 +114,7 @@ void recorders_make(struct day *day, const char *folder);
 /* Those that do not run start within that time. */
 void recorders_start_in(struct day *day, int seconds);
 void recorders_run_second(struct day *day);
+/* Kills the only recorder, which starts again after that time. */
+void recorders_kill_for(struct day *day, int seconds);
 void recorders_stop(struct day *day);
 bool recorders_saw(const struct day *day, struct period period);

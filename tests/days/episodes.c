@@ -272,8 +272,16 @@ static void drain_all_at_once(struct day *day)
     suffer(day, 40, 200);
 }
 
+static bool is_recorded(const struct day *day)
+{
+    return recorders_saw(day, (struct period){cluster_now_us(day) - 10 * US_PER_S, cluster_now_us(day)});
+}
+
 static void recreate_with_pods(struct day *day)
 {
+    /* A workload that is deleted before any journal has it leaves no trace. */
+    if (day->settings.start == START_LATE)
+        wait_until(day, is_recorded);
     cluster_delete_workload(day, "Background");
     suffer(day, 20, 200);
     day->release += day_between(day, 0, 1);

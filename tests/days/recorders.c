@@ -68,6 +68,13 @@ static void disrupt(struct day *day, int index)
         cluster_now_us(day) + day_between(day, 1, day_one_in(day, 2) ? 10 : 150) * US_PER_S;
 }
 
+void recorders_kill_for(struct day *day, int seconds)
+{
+    APPEND(day->gaps, day->gap_count, (struct period){cluster_now_us(day) - UNCOMMITTED_US, INT64_MAX});
+    kill_program(day->programs);
+    day->start_us[0] = cluster_now_us(day) + seconds * US_PER_S;
+}
+
 static bool leads(const struct day *day, int index)
 {
     return day->programs[index].manager && manager_may_reconcile(day->programs[index].manager);

@@ -116,10 +116,33 @@ static void a_false_report_is_detected(void **state)
     day_free(day);
 }
 
+static void assert_detects(unsigned seed, const char *column, const char *lie)
+{
+    struct day *day = day_draw(seed);
+    day_play(day);
+    struct reports reports = reports_read(day);
+    assert_int_equal(check_day(day, &reports, stdout), 0);
+    json_set_str(reports.incidents->child, column, lie);
+    assert_int_not_equal(check_day(day, &reports, NULL), 0);
+    reports_done(&reports);
+    day_free(day);
+}
+
+static void an_exemption_covers_only_its_case(void **state)
+{
+    (void)state;
+    enum { SEED_OF_A_FAILED_PREFETCH = 273, SEED_OF_A_WAIT_FOR_A_LEADER = 383 };
+    assert_detects(SEED_OF_A_FAILED_PREFETCH, "first", "db-0");
+    assert_detects(SEED_OF_A_FAILED_PREFETCH, "bound", "at_least");
+    assert_detects(SEED_OF_A_WAIT_FOR_A_LEADER, "reason", "NotReady");
+    assert_detects(SEED_OF_A_WAIT_FOR_A_LEADER, "begun", "2026-11-30T07:00:40Z");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_false_report_is_detected),
+                                       cmocka_unit_test(an_exemption_covers_only_its_case),
                                        cmocka_unit_test(the_history_of_each_day_is_true)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

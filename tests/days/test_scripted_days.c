@@ -1,0 +1,481 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Days with known answers: which times are incidents, what became of each release, and what is missing. */
+#include "../unit/neoset/cluster_scene.h"
+#include "reports.h"
+
+#include "whole_file.h"
+
+#include "audit/audit.h"
+#include "journal/coverage.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#define VERDICTS                                                                                             \
+    "SELECT group_concat(\"to\" || ' ' || coalesce(verdict, '-'), ', ') FROM operations WHERE kind = "       \
+    "'rollout'"
+#define INCIDENTS "SELECT count(*) FROM incidents"
+
+static struct day *day;
+/* How the next query reads, and what the last one said on stderr. */
+static struct {
+    struct audit_filter filter;
+    const char *other_journal, *remarks;
+} reading;
+
+/* --- steps ---------------------------------------------------------------------------------------------- */
+
+static void install(struct settings settings)
+{
+    /* A journal gets its id from the seed, and two that are read together must differ. */
+    day = day_draw((unsigned)settings.replicas);
+    settings.strategy = settings.strategy ?: "RollingUpdate";
+    settings.is_parallel = true;
+    settings.startup_s = 5;
+    settings.recorders = 1;
+    day->settings = settings;
+    day_begin(day);
+    cluster_begin(day->scene);
+    snprintf(day->image, sizeof(day->image), "db:v1");
+    cluster_create_workload(day, settings.replicas);
+    day_wait(day, 60);
+}
+#define INSTALL(...) install((struct settings){__VA_ARGS__})
+
+static int finish(void **state)
+{
+    (void)state;
+    json_delete(STEAL(cluster.texts));
+    day_free(STEAL(day));
+    memset(&reading, 0, sizeof(reading));
+    return 0;
+}
+
+static void deploy(const char *tag, int wait_s)
+{
+    snprintf(day->image, sizeof(day->image), "db:%s", tag);
+    cluster_deploy(day);
+    day_wait(day, wait_s);
+}
+
+static void scale(int replicas, int wait_s)
+{
+    cluster_scale(day, replicas);
+    day_wait(day, wait_s);
+}
+
+static void delete_pod(int ordinal, int wait_s)
+{
+    cluster_delete_pod(day, ordinal);
+    day_wait(day, wait_s);
+}
+
+static void fail_probe(int ordinal, int seconds)
+{
+    day->failing |= 1U << ordinal;
+    day_wait(day, seconds);
+    day->failing &= ~(1U << ordinal);
+}
+
+/* --- queries -------------------------------------------------------------------------------------------- */
+
+static void take_remark(void *context, const char *sentence)
+{
+    (void)context;
+    reading.remarks = TEXT("%s%s\n", reading.remarks, sentence);
+}
+
+/* Ends the day. The command is "list", "stats", an export or SQL. */
+static const char *run(const char *command, enum sheet_format format)
+{
+    if (!day->time.until_us)
+        day_end(day);
+    const char *path = TEXT("%s.out", day->journals[0]);
+    const char *journals[] = {day->journals[0], reading.other_journal};
+    int fd = creat(path, 0600);
+    ENSURE(fd >= 0);
+    struct out out;
+    out_init(&out, fd);
+    struct audit audit = {
+        .out = &out, .look.format = format, .now_us = day->time.until_us, .notice = take_remark};
+    reading.remarks = "";
+    assert_int_equal(audit_open(&audit, journals, journals[1] ? 2 : 1, NULL), 0);
+    struct audit_export export = {.run = str_equal(command, "list") ? audit_list : NULL};
+    for (size_t i = 0; i < audit_export_count; i++)
+        if (str_equal(audit_exports[i].name, command))
+            export = audit_exports[i];
+    CLEANUP_ERROR struct error *err = NULL;
+    int r = export.run                    ? export.run(&audit, &reading.filter, &err)
+            : str_equal(command, "stats") ? audit_stats(&audit, &reading.filter, false, &err)
+                                          : audit_sql(&audit, command, NULL, &reading.filter, &err);
+    if (r < 0 || out_flush(&out, &err) < 0)
+        fail_msg("%s: %s", command, error_text(err));
+    audit_close(&audit);
+    out_done(&out);
+    close(fd);
+    return keep_text(whole_file(path, NULL));
+}
+
+static const char *answer(const char *query)
+{
+    CLEANUP_JSON cJSON *row = from_yaml(run(TEXT("SELECT CAST((%s) AS TEXT) AS answer", query), SHEET_JSONL));
+    return TEXT("%s", json_str(row, "answer") ?: "");
+}
+#define assert_answer(query, wanted) assert_string_equal(answer(query), wanted)
+#define assert_seconds(query, low, high) assert_in_range(strtol(answer(query), NULL, 10), low, high)
+
+static int count_of(const char *text, const char *part)
+{
+    int count = 0;
+    for (const char *at = strstr(text, part); at; at = strstr(at + 1, part))
+        count++;
+    return count;
+}
+
+/* --- incidents ------------------------------------------------------------------------------------------ */
+
+SCENARIO(a_late_recorder_counts_no_time_that_a_pod_served)
+{
+    INSTALL(.replicas = 2, .start = START_LATE);
+    fail_probe(0, 200);
+    day->failing = pods_below(2);
+    recorders_start_in(day, 5);
+    day_wait(day, 15);
+    day->failing = 0;
+    assert_seconds("SELECT sum(none_ready_s) FROM incidents", 13, 17);
+}
+
+SCENARIO(a_full_outage_counts_after_flapping)
+{
+    INSTALL(.replicas = 2);
+    for (int i = 0; i < 12; i++) {
+        fail_probe(0, 3);
+        day_wait(day, 3);
+    }
+    day->failing = pods_below(2);
+    day_wait(day, 35);
+    day->failing = 0;
+    assert_seconds("SELECT sum(none_ready_s) FROM incidents", 33, 37);
+}
+
+SCENARIO(a_long_eviction_of_the_only_pod_is_an_incident)
+{
+    INSTALL(.replicas = 1);
+    cluster_evict_pod(day, 0);
+    fail_probe(0, 130);
+    assert_seconds("SELECT none_ready_s FROM incidents", 128, 133);
+}
+
+SCENARIO(a_restart_of_a_pod_that_stays_ready_is_an_incident)
+{
+    INSTALL(.replicas = 1);
+    char now[TIME_TEXT_SIZE];
+    time_format_micros(cluster_now_us(day), now);
+    request("PATCH", PODS_PATH "/db-0/status", KUBE_MERGE,
+            TEXT("{status: {containerStatuses: [{name: db, image: 'db:v1', ready: true, restartCount: 1,"
+                 " state: {running: {}}, lastState: {terminated: {exitCode: 137, finishedAt: '%.19sZ'}}}]}}",
+                 now));
+    assert_answer("SELECT exit_code FROM incidents", "137");
+}
+
+SCENARIO(a_slow_start_is_no_lost_node)
+{
+    INSTALL(.replicas = 1, .is_neoset = true);
+    cluster_delete_pod(day, 0);
+    fail_probe(0, 200);
+    assert_answer("SELECT count(*) FROM entries WHERE detail LIKE '%NodeLost%'", "0");
+    assert_answer("SELECT bound FROM incidents", "exact");
+}
+
+SCENARIO(a_repair_at_zero_is_part_of_the_incident)
+{
+    INSTALL(.replicas = 1);
+    day->failing = 1;
+    day_wait(day, 60);
+    scale(0, 3400);
+    day->failing = 0;
+    scale(1, 0);
+    assert_seconds("SELECT duration_s FROM incidents", 3460, 3500);
+}
+
+SCENARIO(an_hour_at_zero_ends_the_incident_at_the_scale_down)
+{
+    INSTALL(.replicas = 1);
+    day->failing = 1;
+    day_wait(day, 60);
+    scale(0, 3700);
+    day->failing = 0;
+    scale(1, 0);
+    assert_seconds("SELECT sum(duration_s) FROM incidents", 58, 62);
+}
+
+/* kubesim has no scheduler, but its kubelet leaves the pods of other nodes alone. */
+static void add_unschedulable_pod(int wait_s)
+{
+    INSTALL(.replicas = 1, .strategy = "OnDelete");
+    edit(APPS "/statefulsets/db", "{spec: {template: {spec: {nodeName: elsewhere}}}}");
+    scale(2, 1);
+    edit(PODS_PATH "/db-1/status",
+         "{status: {conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable}]}}");
+    day_wait(day, wait_s);
+}
+
+SCENARIO(a_new_replica_may_wait_four_minutes_for_a_node)
+{
+    add_unschedulable_pod(240);
+    scale(1, 0);
+    assert_answer(INCIDENTS, "0");
+}
+
+SCENARIO(a_new_replica_without_a_node_for_six_minutes_is_an_incident)
+{
+    add_unschedulable_pod(360);
+    scale(1, 0);
+    assert_answer("SELECT reason FROM incidents", "Unschedulable");
+    assert_seconds("SELECT duration_s FROM incidents", 358, 366);
+}
+
+SCENARIO(a_volume_that_is_lost_in_a_drain_is_an_incident)
+{
+    INSTALL(.replicas = 1, .has_volumes = true);
+    delete_object(V1 "/persistentvolumeclaims/data-db-0");
+    day_wait(day, 5);
+    cluster_evict_pod(day, 0);
+    assert_answer(INCIDENTS, "1");
+    assert_seconds("SELECT none_ready_s FROM incidents", 1, 29);
+}
+
+SCENARIO(the_volume_of_a_removed_replica_may_be_deleted)
+{
+    INSTALL(.replicas = 2, .has_volumes = true);
+    scale(1, 20);
+    delete_object(V1 "/persistentvolumeclaims/data-db-1");
+    day_wait(day, 5);
+    scale(2, 0);
+    assert_answer(INCIDENTS, "0");
+}
+
+SCENARIO(a_takeover_by_a_standby_ends_the_downtime)
+{
+    INSTALL(.replicas = 2, .has_standbys = true, .strategy = "OnDelete");
+    fail_probe(0, 10);
+    day->active = day->successor = 1;
+    assert_seconds("SELECT sum(none_ready_s) FROM incidents", 8, 12);
+    assert_seconds("SELECT sum(duration_s) FROM incidents", 8, 12);
+}
+
+SCENARIO(a_recorder_that_starts_in_a_rollout_finds_no_incident)
+{
+    INSTALL(.replicas = 2, .start = START_LATE);
+    recorders_start_in(day, 4);
+    deploy("v2", 60);
+    assert_answer(INCIDENTS, "0");
+}
+
+/* --- releases ------------------------------------------------------------------------------------------- */
+
+SCENARIO(an_operators_deletions_belong_to_the_rollout)
+{
+    INSTALL(.replicas = 2, .strategy = "OnDelete");
+    deploy("v2", 5);
+    delete_pod(1, 20);
+    delete_pod(0, 20);
+    assert_answer(VERDICTS, "db:v2 served");
+    assert_answer("SELECT group_concat(outages.reason) FROM outages JOIN operations USING (whole_operation)",
+                  "Updating,Updating");
+    assert_seconds("SELECT outage_s FROM operations WHERE kind = 'rollout'", 10, 20);
+    reading.filter.is_troubled = true;
+    assert_string_equal(run("list", SHEET_JSONL), "");
+}
+
+SCENARIO(a_late_deletion_belongs_to_the_rollout_in_any_range)
+{
+    INSTALL(.replicas = 2, .strategy = "OnDelete");
+    deploy("v2", 5);
+    int64_t deployed_us = cluster_now_us(day);
+    delete_pod(1, 4000);
+    reading.filter.since_us = cluster_now_us(day) - 10 * US_PER_S;
+    delete_pod(0, 20);
+    assert_contains(run("outages", SHEET_JSONL), "\"Updating\"");
+    reading.filter = (struct audit_filter){.until_us = deployed_us};
+    assert_seconds("SELECT outage_s FROM operations WHERE kind = 'rollout'", 10, 20);
+}
+
+SCENARIO(a_release_that_is_fixed_forward_had_an_incident)
+{
+    INSTALL(.replicas = 1, .strategy = "OnDelete");
+    deploy("unready", 5);
+    delete_pod(0, 60);
+    deploy("v2", 2);
+    delete_pod(0, 0);
+    assert_answer(VERDICTS, "db:unready incident, db:v2 served");
+    assert_seconds("SELECT none_ready_s FROM incidents", 65, 75);
+}
+
+SCENARIO(a_release_that_completes_and_crashes_has_that_verdict)
+{
+    INSTALL(.replicas = 2);
+    deploy("v2", 60);
+    cluster_kill_container(day, 0);
+    day_wait(day, 60);
+    int64_t before_undo_us = cluster_now_us(day) - 5 * US_PER_S;
+    deploy("v1", 60);
+    assert_answer(VERDICTS, "db:v2 incident-rolled-back, db:v1 served");
+    assert_answer("SELECT outcome FROM operations WHERE \"to\" = 'db:v2'", "completed");
+    assert_contains(run("stats", SHEET_JSONL), "\"rolled_back\":1,\"with_incident\":1");
+    reading.filter.until_us = before_undo_us;
+    assert_answer(VERDICTS, "db:v2 incident");
+}
+
+SCENARIO(a_drain_is_not_the_fault_of_a_release)
+{
+    INSTALL(.replicas = 1);
+    deploy("v2", 60);
+    cluster_evict_pod(day, 0);
+    fail_probe(0, 60);
+    assert_answer(INCIDENTS, "1");
+    assert_answer(VERDICTS, "db:v2 served");
+}
+
+SCENARIO(an_undo_and_its_rollback_are_one_row_on_a_terminal)
+{
+    INSTALL(.replicas = 1, .is_neoset = true);
+    deploy("v2", 60);
+    deploy("v1", 60);
+    assert_answer("SELECT group_concat(kind) FROM operations", "scale,rollout,undo,rollout");
+    assert_int_equal(count_of(run("list", SHEET_TABLE), "/db "), 4);
+    assert_int_equal(count_of(run("list", SHEET_SHORT), "/db "), 3);
+}
+
+SCENARIO(a_second_try_is_no_rollback)
+{
+    INSTALL(.replicas = 1, .is_neoset = true);
+    deploy("crash", 60);
+    deploy("v1", 200);
+    deploy("crash", 60);
+    assert_answer(VERDICTS, "db:crash incident-rolled-back, db:v1 served, db:crash incident");
+    assert_answer("SELECT group_concat(change LIKE 'rollout%') FROM incidents", "1,1");
+    assert_answer("SELECT group_concat(undo) FROM operations WHERE kind = 'rollout'", "0,1,1");
+}
+
+SCENARIO(the_installation_is_no_suspect)
+{
+    INSTALL(.replicas = 2, .start = START_LATE);
+    recorders_start_in(day, 0);
+    day_wait(day, 30);
+    fail_probe(0, 30);
+    assert_answer(INCIDENTS, "1");
+    struct reports reports = reports_read(day);
+    assert_null(strstr(reports.page, " deployed "));
+    reports_done(&reports);
+}
+
+SCENARIO(the_opening_names_the_release_that_failed)
+{
+    INSTALL(.replicas = 2, .is_neoset = true, .strategy = "InPlace");
+    deploy("v2", 60);
+    deploy("unready", 400);
+    assert_answer(VERDICTS, "db:v2 served, db:unready incident");
+    struct reports reports = reports_read(day);
+    const char *opening = TEXT("%.*s", (int)(strstr(reports.page, "```") - reports.page), reports.page);
+    reports_done(&reports);
+    assert_contains(opening, "unready");
+    assert_null(strstr(opening, "db:v1"));
+}
+
+/* --- what is missing ------------------------------------------------------------------------------------ */
+
+static void assert_each_query_names_gaps(int lines)
+{
+    static const char *const commands[] = {
+        "list", "stats", "incidents", "outages", "members", "operations", "SELECT * FROM incidents, outages"};
+    for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+        run(commands[i], SHEET_JSONL);
+        if (count_of(reading.remarks, "not recorded") != lines)
+            fail_msg("%s says: %s", commands[i], reading.remarks);
+    }
+}
+
+SCENARIO(a_query_over_unrecorded_time_says_so_once)
+{
+    INSTALL(.replicas = 1);
+    day_wait(day, 600);
+    int64_t killed_us = cluster_now_us(day);
+    recorders_kill_for(day, 60);
+    day_wait(day, 200);
+    int64_t later_us = cluster_now_us(day);
+    assert_each_query_names_gaps(1);
+    assert_seconds("SELECT duration_s FROM events WHERE event = 'leader-changed'", 60, 170);
+    reading.filter = (struct audit_filter){.until_us = killed_us - 120 * US_PER_S};
+    assert_each_query_names_gaps(0);
+    reading.filter = (struct audit_filter){.since_us = killed_us, .until_us = later_us};
+    assert_each_query_names_gaps(1);
+    /* The recorder stops at the end of the day. */
+    reading.filter = (struct audit_filter){.since_us = later_us};
+    assert_each_query_names_gaps(1);
+}
+
+static void name_cluster(const char *uid)
+{
+    CLEANUP_JSON cJSON *uids = from_yaml(TEXT("{/api/v1/namespaces/kube-system: %s}", uid));
+    journal_set_cluster(day->programs->journal, uids);
+}
+
+SCENARIO(two_clusters_share_no_workload)
+{
+    INSTALL(.replicas = 2);
+    name_cluster("staging");
+    deploy("candidate", 200);
+    day_end(day);
+    size_t length = 0;
+    CLEANUP_FREE char *staging = whole_file(day->journals[0], &length);
+    finish(NULL);
+
+    INSTALL(.replicas = 1);
+    name_cluster("production");
+    day_wait(day, 60);
+    fail_probe(0, 20);
+    reading.other_journal = TEXT("%s.staging", day->journals[0]);
+    int fd = creat(reading.other_journal, 0600);
+    ENSURE(fd >= 0);
+    assert_int_equal(write(fd, staging, length), length);
+    close(fd);
+    assert_answer("SELECT group_concat(cluster || ' ' || change) FROM incidents", "production creation");
+    assert_answer("SELECT cluster FROM outages WHERE reason = 'Updating'", "staging");
+    assert_answer(VERDICTS, "db:candidate served");
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, finish)
+
+int main(void)
+{
+    journal_fixture_use_memory();
+    const struct CMUnitTest tests[] = {
+        TEST(a_late_recorder_counts_no_time_that_a_pod_served),
+        TEST(a_full_outage_counts_after_flapping),
+        TEST(a_long_eviction_of_the_only_pod_is_an_incident),
+        TEST(a_restart_of_a_pod_that_stays_ready_is_an_incident),
+        TEST(a_slow_start_is_no_lost_node),
+        TEST(a_repair_at_zero_is_part_of_the_incident),
+        TEST(an_hour_at_zero_ends_the_incident_at_the_scale_down),
+        TEST(a_new_replica_may_wait_four_minutes_for_a_node),
+        TEST(a_new_replica_without_a_node_for_six_minutes_is_an_incident),
+        TEST(a_volume_that_is_lost_in_a_drain_is_an_incident),
+        TEST(the_volume_of_a_removed_replica_may_be_deleted),
+        TEST(a_takeover_by_a_standby_ends_the_downtime),
+        TEST(a_recorder_that_starts_in_a_rollout_finds_no_incident),
+        TEST(an_operators_deletions_belong_to_the_rollout),
+        TEST(a_late_deletion_belongs_to_the_rollout_in_any_range),
+        TEST(a_release_that_is_fixed_forward_had_an_incident),
+        TEST(a_release_that_completes_and_crashes_has_that_verdict),
+        TEST(a_drain_is_not_the_fault_of_a_release),
+        TEST(an_undo_and_its_rollback_are_one_row_on_a_terminal),
+        TEST(a_second_try_is_no_rollback),
+        TEST(the_installation_is_no_suspect),
+        TEST(the_opening_names_the_release_that_failed),
+        TEST(a_query_over_unrecorded_time_says_so_once),
+        TEST(two_clusters_share_no_workload),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,46 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Each workload in tests/golden/days has its known incidents, downtime and rollout outages.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=../../lib/checks.sh
+. tests/lib/checks.sh
+scratch=$(mktemp -d) || exit 1
+trap 'rm -rf "$scratch"' EXIT
+export XDG_STATE_HOME=$scratch/state
+
+audit() {
+    "${NEOSET_BUILD:-build/gcc}/neoset-audit" "$@" --journal "$scratch/$journal" >/dev/null 2>"$scratch/errors" ||
+        is "$journal: $*" "no error" "$(<"$scratch/errors")"
+}
+
+expect() { # WHAT ANSWER QUERY [DOT-COMMAND]
+    [ "$2" != - ] || return 0
+    local found
+    found=$(sqlite3 "$scratch/$journal.tables" "${@:4}" "$3")
+    [[ $found =~ ^[0-9]+$ ]] && ((${2%..*} <= found && found <= ${2#*..})) && found=$2
+    is "$namespace/$workload ($story): $1" "$2" "$found"
+}
+
+while IFS=$'\t' read -r journal namespace workload story incidents none_ready_s rollout_outages; do
+    if [ ! -e "$scratch/$journal" ]; then
+        gzip -d <"tests/golden/days/$journal.gz" >"$scratch/$journal"
+        audit sql --save "$scratch/$journal.tables"
+    fi
+    owned="namespace GLOB '$namespace' AND owner GLOB '$workload'"
+    its_incidents="incidents WHERE namespace GLOB '$namespace' AND object GLOB '$workload'"
+    seconds='SELECT CAST(round(total(none_ready_s)) AS INTEGER)'
+    expect "it has members" 1 "SELECT count(*) > 0 FROM members WHERE $owned"
+    expect incidents "$incidents" "SELECT count(*) FROM $its_incidents"
+    expect "outages in rollouts" "$rollout_outages" "SELECT count(*) FROM outages WHERE $owned AND
+        whole_operation IN (SELECT whole_operation FROM operations WHERE kind = 'rollout')"
+    if [ "$incidents" != 0 ]; then
+        expect none_ready_s "$none_ready_s" "$seconds FROM $its_incidents"
+    elif [ "$none_ready_s" != - ]; then
+        audit postmortem -n "$namespace" --for "$workload" --since 2020-01-01 -o markdown --csv "$scratch/csv"
+        expect none_ready_s "$none_ready_s" "$seconds FROM downtime" ".import --csv --schema temp $scratch/csv/downtime.csv downtime"
+    fi
+done < <(tail -n +2 tests/golden/days/expected.tsv)
+
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ] && [ "$passed" != 0 ]
