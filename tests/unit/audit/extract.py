@@ -27,7 +27,7 @@ from typing import Any, Iterator
 
 AUDIT = Path(os.environ.get("NEOSET_BUILD", "build/gcc"), "neoset-audit").resolve()
 SAMPLES = ["journal-v1/journal.db", "audit/gitlabcore-0.3.db", "audit/members.db", "audit/statefulset.db",
-           *(f"journal-0.{n}/controller-?.db" for n in range(2, 9))]
+           *(f"journal-0.{n}/controller-?.db" for n in range(2, 10)), "journal-0.9/recorder.db"]
 NAMESPACES = ["red", "green", "blue"]
 REPEATS = 6
 DAY_US = 86400 * 10**6

@@ -75,18 +75,25 @@ keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
         [ -n "$released" ] && diff <(echo "$released") <(table_of "$scratch/now.csv" "$columns")
 }
 
-for version in 0.{2..8}; do
+# 0.9 took downtime from outage notes, and called it exact although its recorder was killed in that second.
+correct_downtime() {
+    sed -i -e '/,31.300114,35.180295,/s/"exact"/"at_least"/' -e 's/,31.300114,35.180295,/,31.299921,35.168959,/' \
+        -e 's/,0.000000,18.088317,/,0.000000,18.086166,/' "$scratch/0.9/incidents.csv"
+}
+
+for version in 0.{2..9}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
+    [ "$version" != 0.9 ] || correct_downtime
     both=()
     for file in "$scratch/$version"/*.db; do
         check "$version: ${file##*/} verifies" "$audit" verify --journal "$file"
-        [[ $file = */neosetctl*.db ]] || both+=(--journal "$file")
+        [[ $file = */neosetctl*.db && $version != 0.9 ]] || both+=(--journal "$file")
     done
     for table in operations outages failovers overlaps hooks incidents; do
         [ -e "$scratch/$version/$table.csv" ] || continue
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]}"
     done
-    for table in steps waits; do
+    for table in steps waits members; do
         [ -e "$scratch/$version/$table.csv" ] || continue
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]:0:2}"
     done
