@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Lists the Warning Events of pods that stay down or have restarted, and notes them. The API server has no
+ * Lists and notes the Events of pods that stay down, have restarted or were disrupted. The API server has no
  * index for that, and reads all Events of the namespace each time. So the leader sends one list at a time,
  * and pauses longer after a slow one. With hundreds of failing pods, that queue takes minutes, so the
  * lists that a repair waits for have their own. */
 #include "observer/internal.h"
 
-#include "base/json_make.h"
 #include "env/blame.h"
 #include "kube/object.h"
+#include "observer/messages.h"
 
 #define DOWN_US (30 * US_PER_S)
 #define BACKOFF_MIN_US (30 * US_PER_S)
@@ -17,6 +17,8 @@
 #define BACKOFF_CREATING_US (60 * US_PER_S)
 /* After a failed list that a repair waits for. */
 #define RETRY_US (5 * US_PER_S)
+/* An evictor sends its Event after the eviction, when the pod may be gone already. */
+#define GONE_US (2 * US_PER_S)
 /* Events expire after this time, and their counts start again. */
 #define EVENT_TTL_US (3600 * US_PER_S)
 #define TIMEOUT_US (10 * US_PER_S)
@@ -27,9 +29,10 @@ enum { PAUSE_PER_DURATION = 4 };
 struct event_reader {
     char *uid;
     struct pod_warnings warnings;
-    cJSON *noted; /* MEMBER_WARNINGS of its last note, or NULL */
+    cJSON *noted; /* the detail of its last note, or NULL */
     struct kube_call *call;
     int64_t down_boot_us;
+    int64_t gone_boot_us;
     int64_t listed_boot_us;
     int64_t backoff_us; /* 0 before the first list */
     bool is_asked_for;  /* by the planner, since the last list that gave a result */
@@ -37,26 +40,27 @@ struct event_reader {
     bool is_down;
     bool is_creating;
     bool has_restarted;   /* since the last list */
+    bool has_mounted;     /* after a volume had failed, and since the last list */
     bool expects_restart; /* for a new image */
 };
 
-static void leave_lister(struct event_lister *lister, const struct subject *member)
+static void cancel_list(struct observer *observer, struct event_reader *reader)
 {
-    queue_remove(lister->schedule.queue, member->key);
-    if (lister->listing != member)
+    if (!reader->call)
         return;
+    struct event_lister *lister =
+        observer->for_repair.reader == reader ? &observer->for_repair : &observer->for_history;
+    kube_call_cancel(manager_services(observer->manager)->client, &reader->call);
     lister->listing = NULL;
-    schedule_start(lister->observer, &lister->schedule, lister->next_boot_us);
+    lister->reader = NULL;
+    schedule_start(observer, &lister->schedule, lister->next_boot_us);
 }
 
-void events_free(struct observer *observer, struct subject *member)
+static void reader_free(struct observer *observer, struct event_reader *reader)
 {
-    struct event_reader *reader = STEAL(member->events);
     if (!reader)
         return;
-    kube_call_cancel(manager_services(observer->manager)->client, &reader->call);
-    leave_lister(&observer->for_history, member);
-    leave_lister(&observer->for_repair, member);
+    cancel_list(observer, reader);
     pod_warnings_done(&reader->warnings);
     json_delete(reader->noted);
     free(reader->uid);
@@ -67,35 +71,70 @@ static struct event_reader *reader_for(struct observer *observer, struct subject
 {
     if (member->events && str_equal(member->events->uid, uid))
         return member->events;
-    events_free(observer, member);
+    reader_free(observer, member->events);
     member->events = xcalloc(1, sizeof(*member->events));
     member->events->uid = xstrdup(uid);
     return member->events;
 }
 
+/* Call it after each change of the member's readers. */
 static void schedule_list(struct observer *observer, const struct subject *member)
 {
-    const struct event_reader *reader = member->events;
-    if (reader->call)
-        return;
-    leave_lister(&observer->for_history, member);
-    leave_lister(&observer->for_repair, member);
-    if (!reader->is_down && !reader->has_restarted)
+    const struct event_reader *reader = member->events, *gone = member->gone_events;
+    queue_remove(observer->for_history.schedule.queue, member->key);
+    queue_remove(observer->for_repair.schedule.queue, member->key);
+    if (gone && !gone->call)
+        schedule_add(observer, &observer->for_history.schedule, member, gone->gone_boot_us + GONE_US);
+    if (!reader || reader->call || !(reader->is_down || reader->has_restarted || reader->has_mounted))
         return;
     bool is_urgent = reader->is_creating && reader->warnings.status != WARNINGS_FORBIDDEN;
     int64_t backoff_us = is_urgent ? MIN(reader->backoff_us, BACKOFF_CREATING_US) : reader->backoff_us;
     if (reader->is_asked_for && reader->has_failed)
         backoff_us = RETRY_US;
+    if (reader->has_mounted && !reader->has_failed)
+        backoff_us = 0;
     struct event_lister *lister = reader->is_asked_for ? &observer->for_repair : &observer->for_history;
-    int64_t due_us = reader->has_restarted ? 0 : reader->down_boot_us + DOWN_US;
+    int64_t due_us = reader->has_restarted || reader->has_mounted ? 0 : reader->down_boot_us + DOWN_US;
     schedule_add(observer, &lister->schedule, member, MAX(due_us, reader->listed_boot_us + backoff_us));
+}
+
+void events_free(struct observer *observer, struct subject *member)
+{
+    reader_free(observer, STEAL(member->events));
+    reader_free(observer, STEAL(member->gone_events));
+    schedule_list(observer, member);
+}
+
+/* Events outlive their pod. One that a healthy rollout deletes gets no list. */
+static void follow_gone_pod(struct observer *observer, struct subject *member, const cJSON *last_state)
+{
+    struct event_reader *reader = reader_for(observer, member, json_str(last_state, MEMBER_UID));
+    bool had_trouble = reader->has_restarted || reader->has_mounted || json_get(last_state, HISTORY_REASON);
+    if (!had_trouble || reader->warnings.status == WARNINGS_FORBIDDEN ||
+        !manager_may_reconcile(observer->manager))
+        return;
+    cancel_list(observer, reader);
+    reader->gone_boot_us = env_boot_us(observer->env);
+    reader_free(observer, member->gone_events);
+    member->gone_events = STEAL(member->events);
+}
+
+static bool has_failed_volume(const struct pod_warnings *warnings)
+{
+    for (size_t i = 0; i < warnings->count; i++)
+        if (message_is_of_volume(warnings->items[i].reason))
+            return true;
+    return false;
 }
 
 void events_follow(struct observer *observer, struct subject *member, const cJSON *before, const cJSON *after)
 {
     const char *uid = json_str(after, MEMBER_UID);
+    if (json_str(before, MEMBER_UID) && !str_equal(json_str(before, MEMBER_UID), uid))
+        follow_gone_pod(observer, member, before);
     if (!uid) {
-        events_free(observer, member);
+        reader_free(observer, STEAL(member->events));
+        schedule_list(observer, member);
         return;
     }
     struct event_reader *reader = reader_for(observer, member, uid);
@@ -111,66 +150,71 @@ void events_follow(struct observer *observer, struct subject *member, const cJSO
         reader->down_boot_us = env_boot_us(observer->env) - MAX(0, age_us);
     }
     reader->is_down = !state_serves(after);
+    reader->has_mounted |=
+        reader->is_creating && !state_is_creating(after) && has_failed_volume(&reader->warnings);
     reader->is_creating = state_is_creating(after);
-    if (reader->is_down || reader->has_restarted || reader->expects_restart || reader->backoff_us ||
-        reader->noted)
-        schedule_list(observer, member);
-    else
-        events_free(observer, member);
+    if (!reader->is_down && !reader->has_restarted && !reader->expects_restart && !reader->backoff_us &&
+        !reader->noted)
+        reader_free(observer, STEAL(member->events));
+    schedule_list(observer, member);
 }
 
-/* It is of a new kind, its count has doubled, or its note is old. */
-static bool is_news(const struct pod_warning *warning, const cJSON *noted)
+/* The item of the array that agrees with this one in these keys, which end with NULL. */
+static const cJSON *find_alike(const cJSON *array, const cJSON *item, const char *const *keys)
 {
     const cJSON *each = NULL;
-    cJSON_ArrayForEach (each, noted)
-        if (str_equal(json_str(each, HISTORY_REASON), warning->reason) &&
-            str_equal(json_str(each, MEMBER_PROBE), warning->probe) &&
-            str_equal(json_str(each, HISTORY_CONTAINER), warning->container) &&
-            str_equal(json_str(each, MEMBER_MISSING), warning->missing))
-            return warning->count / 2 >= json_int64_or(each, MEMBER_COUNT, 0) ||
-                   warning->last_us - EVENT_TTL_US > json_int64_or(each, MEMBER_LAST_US, 0);
-    return true;
+    cJSON_ArrayForEach (each, array) {
+        const char *const *key = keys;
+        while (*key && str_equal(json_str(each, *key), json_str(item, *key)))
+            key++;
+        if (!*key)
+            return each;
+    }
+    return NULL;
 }
 
-static cJSON *describe(const struct pod_warning *warning)
+/* An item is of a new kind, has a new cause or twice the count, or is over lag_us newer than its note. */
+static bool has_news(const cJSON *items, const cJSON *noted_items, int64_t lag_us)
 {
-    cJSON *item =
-        json_make("{%s: %s, %s: %p, %s: %p, %s: %p}", HISTORY_REASON, warning->reason, HISTORY_CONTAINER,
-                  json_optional_str(warning->container), MEMBER_PROBE, json_optional_str(warning->probe),
-                  MEMBER_MISSING, json_optional_str(warning->missing));
-    if (warning->phrase)
-        json_add_str(item, MEMBER_PHRASE, warning->phrase);
-    json_add_int64(item, MEMBER_COUNT, warning->count);
-    json_add_int64(item, MEMBER_FIRST_US, warning->first_us);
-    json_add_int64(item, MEMBER_LAST_US, warning->last_us);
-    return item;
+    static const char *const kind[] = {HISTORY_REASON, MEMBER_PROBE, HISTORY_CONTAINER,
+                                       MEMBER_MISSING, MEMBER_BY,    NULL};
+    static const char *const phrase[] = {MEMBER_PHRASE, NULL};
+    const cJSON *item = NULL, *cause = NULL;
+    cJSON_ArrayForEach (item, items) {
+        const cJSON *noted = find_alike(noted_items, item, kind), *causes = json_get(item, MEMBER_CAUSES);
+        if (!noted || json_int64_or(item, MEMBER_COUNT, 0) / 2 >= json_int64_or(noted, MEMBER_COUNT, 0) ||
+            json_int64_or(item, MEMBER_LAST_US, 0) - lag_us > json_int64_or(noted, MEMBER_LAST_US, 0))
+            return true;
+        cJSON_ArrayForEach (cause, causes)
+            if (!find_alike(json_get(noted, MEMBER_CAUSES), cause, phrase))
+                return true;
+    }
+    return false;
 }
 
 void events_restore(struct observer *observer, struct subject *member, const cJSON *detail)
 {
-    if (!json_str(detail, MEMBER_UID) || !json_get(detail, MEMBER_WARNINGS))
+    if (!json_str(detail, MEMBER_UID))
         return;
     struct event_reader *reader = reader_for(observer, member, json_str(detail, MEMBER_UID));
     json_delete(reader->noted);
-    reader->noted = json_copy(json_get(detail, MEMBER_WARNINGS));
+    reader->noted = json_copy(detail);
 }
 
-static void note_news(struct observer *observer, struct subject *member)
+static void note_news(struct observer *observer, struct subject *member, struct event_reader *reader,
+                      const cJSON *list)
 {
-    const struct event_reader *reader = member->events;
-    CLEANUP_JSON cJSON *detail = json_make("{%s: %s}", MEMBER_UID, reader->uid);
-    cJSON *items = json_add_array(detail, MEMBER_WARNINGS);
-    bool has_news = false;
-    for (size_t i = 0; i < reader->warnings.count; i++) {
-        has_news |= is_news(&reader->warnings.items[i], reader->noted);
-        json_append_item(items, describe(&reader->warnings.items[i]));
-    }
-    if (!has_news || !observer_may_note(observer) ||
-        !series_take_note(&member->series, env_boot_us(observer->env)))
+    CLEANUP_JSON cJSON *detail = pod_events_note(list, reader->uid);
+    /* The last list says when the trouble ended. */
+    int64_t lag_us = reader->has_mounted || reader == member->gone_events ? 0 : EVENT_TTL_US;
+    if (!has_news(json_get(detail, MEMBER_WARNINGS), json_get(reader->noted, MEMBER_WARNINGS), lag_us) &&
+        !has_news(json_get(detail, MEMBER_NORMAL), json_get(reader->noted, MEMBER_NORMAL), lag_us))
+        return;
+    if (!observer_may_note(observer) || !series_take_note(&member->series, env_boot_us(observer->env)))
         return;
     subject_note(observer, member, MEMBER_NOTE_WARNINGS, detail);
-    events_restore(observer, member, detail);
+    json_delete(reader->noted);
+    reader->noted = STEAL(detail);
 }
 
 static void tell_owner(const struct observer *observer, const struct subject *member)
@@ -192,26 +236,28 @@ static void listed(void *context, const struct kube_answer *response)
     struct event_lister *lister = context;
     struct observer *observer = lister->observer;
     struct subject *member = STEAL(lister->listing);
-    struct event_reader *reader = member->events;
+    struct event_reader *reader = STEAL(lister->reader);
     int64_t now_us = env_boot_us(observer->env);
     reader->call = NULL;
     if (response->outcome == KUBE_OK) {
         pod_warnings_done(&reader->warnings);
         pod_warnings_parse(response->body, reader->uid, &reader->warnings);
-        reader->has_restarted = false;
-        note_news(observer, member);
+        note_news(observer, member, reader, response->body);
     } else if (response->http == 403) {
         pod_warnings_done(&reader->warnings);
         reader->warnings.status = WARNINGS_FORBIDDEN;
-        reader->has_restarted = false;
         reader->backoff_us = BACKOFF_MAX_US;
     }
     reader->has_failed = response->outcome != KUBE_OK && response->http != 403;
-    if (!reader->has_failed) {
+    lister->next_boot_us += PAUSE_PER_DURATION * MIN(now_us - reader->listed_boot_us, TIMEOUT_US);
+    if (reader == member->gone_events) {
+        reader_free(observer, STEAL(member->gone_events));
+        schedule_add(observer, &observer->notes, member, 0); /* which forgets a member that has ended */
+    } else if (!reader->has_failed) {
+        reader->has_restarted = reader->has_mounted = false;
         tell_owner(observer, member);
         reader->is_asked_for = false;
     }
-    lister->next_boot_us += PAUSE_PER_DURATION * MIN(now_us - reader->listed_boot_us, TIMEOUT_US);
     schedule_list(observer, member);
     schedule_start(observer, &lister->schedule, lister->next_boot_us);
 }
@@ -229,14 +275,17 @@ static void list_due(struct event_lister *lister)
         schedule_start(observer, &lister->schedule, lister->next_boot_us);
         return;
     }
-    struct event_reader *reader = lister->listing->events;
+    struct event_reader *gone = lister == &observer->for_history ? lister->listing->gone_events : NULL;
+    struct event_reader *reader =
+        gone && gone->gone_boot_us + GONE_US <= now_us ? gone : lister->listing->events;
+    lister->reader = reader;
     bool is_first = !reader->backoff_us || now_us - reader->listed_boot_us > 2 * BACKOFF_MAX_US;
     reader->backoff_us = is_first ? BACKOFF_MIN_US : MIN(2 * reader->backoff_us, BACKOFF_MAX_US);
     reader->listed_boot_us = now_us;
     lister->next_boot_us = now_us + PAUSE_US;
     const struct workload *workload = lister->listing->workload;
     BLAME_SCOPE(kube_object_ref_text(workload->kind, workload->namespace, workload->name));
-    CLEANUP_FREE char *path = pod_warnings_path(workload->namespace, reader->uid);
+    CLEANUP_FREE char *path = pod_events_path(workload->namespace, reader->uid);
     reader->call = kube_get(manager_services(observer->manager)->client, path, TIMEOUT_US, listed, lister);
 }
 

@@ -23,7 +23,8 @@ struct subject {
     bool has_notes;              /* in this journal, of any state */
     bool was_repeated;           /* its last note is a repetition */
     struct series series;
-    struct event_reader *events; /* NULL while its pod has had no trouble */
+    struct event_reader *events;      /* NULL while its pod has had no trouble */
+    struct event_reader *gone_events; /* of its previous pod, until their last list; or NULL */
 };
 
 /* A name, which outlives a deleted workload for as long as its pods or PVCs do. */
@@ -55,7 +56,8 @@ struct schedule {
 struct event_lister {
     struct observer *observer;
     struct schedule schedule;
-    struct subject *listing; /* whose Events are being listed, or NULL */
+    struct subject *listing;     /* whose Events are being listed, or NULL */
+    struct event_reader *reader; /* of that member, or NULL */
     int64_t next_boot_us;
 };
 

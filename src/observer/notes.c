@@ -94,7 +94,7 @@ static int64_t hold_back(const struct observer *observer, struct series *series)
 static void forget_if_ended(struct observer *observer, struct subject *subject)
 {
     struct subject *workload = subject->workload->subjects;
-    if (!observer->is_listed || (subject->series.pending && subject->has_notes) ||
+    if (!observer->is_listed || subject->gone_events || (subject->series.pending && subject->has_notes) ||
         (subject == workload && subject->next))
         return;
     CLEANUP_JSON cJSON *state = series_state(&subject->series);

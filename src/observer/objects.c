@@ -184,6 +184,8 @@ static void take_pod(struct observer *observer, enum kube_resource kind, const c
     CLEANUP_JSON cJSON *before = series_state(&member->series);
     bool is_same = str_equal(json_str(before, MEMBER_UID), kube_object_uid(pod));
     if (!exists) {
+        if (is_same && state_pod_is_forced(pod))
+            set_pod(observer, member, before, pod);
         set_gone(observer, member, kube_object_uid(pod));
     } else if (is_owned || (is_same && !owner)) {
         set_pod(observer, member, before, pod);

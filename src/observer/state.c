@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "observer/state.h"
 
+#include "base/json_make.h"
 #include "base/redact.h"
 #include "base/time_text.h"
 #include "base/utf8.h"
@@ -8,6 +9,7 @@
 #include "kube/kubelet_reason.h"
 #include "kube/object.h"
 #include "kube/pod.h"
+#include "observer/messages.h"
 #include "observer/warnings.h"
 
 enum { TEXT_MAX = 512, CONTAINERS_MAX = 256 };
@@ -136,6 +138,17 @@ static bool is_gated(const cJSON *pod)
     return gate && (!str_equal(gate, "True") || strstr(why_unready, STEP_GATE_CONDITION "\" is not"));
 }
 
+/* The kubelet's final delete has a grace period of 0 too, but follows its report that the pod has ended. A
+ * pod without a node never gets a grace period. */
+bool state_pod_is_forced(const cJSON *pod)
+{
+    const cJSON *spec = json_get(pod, "spec");
+    const char *phase = json_path_str(pod, "status", "phase", NULL);
+    return json_int64_or(json_get(pod, "metadata"), "deletionGracePeriodSeconds", -1) == 0 &&
+           count_of(spec, "terminationGracePeriodSeconds") > 0 && json_str(spec, "nodeName") &&
+           (str_equal(phase, "Running") || str_equal(phase, "Pending"));
+}
+
 cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
 {
     cJSON *state = state_of_object(pod, true);
@@ -150,6 +163,11 @@ cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
     add_number(state, MEMBER_READY_US,
                time_of(json_str(kube_object_condition(pod, "Ready"), "lastTransitionTime")));
     add_text(state, HISTORY_REASON, kube_pod_reason(pod));
+    const cJSON *status = json_get(pod, "status");
+    const char *cause = message_cause(json_str(status, "reason"), json_str(status, "message") ?: "");
+    if (cause)
+        json_add_item(state, MEMBER_CAUSES, json_make("[{%s: %s}]", MEMBER_PHRASE, cause));
+    add_flag(state, MEMBER_FORCED, state_pod_is_forced(pod));
     cJSON *containers = json_add_array(state, MEMBER_CONTAINERS);
     add_containers(containers, pod, false);
     add_containers(containers, pod, true);
@@ -265,7 +283,7 @@ bool state_images_differ(const cJSON *before, const cJSON *after)
 bool state_may_fold(const cJSON *before, const cJSON *after)
 {
     static const char *const kept[] = {MEMBER_UID,     MEMBER_DELETED_US, HISTORY_REVISION, HISTORY_NODE,
-                                       HISTORY_REASON, MEMBER_VOLUMES,    MEMBER_GATED};
+                                       HISTORY_REASON, MEMBER_VOLUMES,    MEMBER_GATED,     MEMBER_FORCED};
     for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
         if (!is_equal(json_get(before, kept[i]), json_get(after, kept[i])))
             return false;

@@ -17,6 +17,8 @@ cJSON *state_of_deleted_workload(const cJSON *before);
 void state_add_gate(cJSON *state, const cJSON *pod, const cJSON *before);
 /* When the newest running container of this Pod object started, or 0. Its state is no older. */
 int64_t state_last_start_us(const cJSON *pod);
+/* This Pod object proves MEMBER_FORCED. */
+bool state_pod_is_forced(const cJSON *pod);
 
 /* The pod is Ready and not terminating. */
 bool state_serves(const cJSON *state);

@@ -1,19 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "observer/warnings.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
+#include "journal/members.h"
 #include "kube/resource.h"
+#include "observer/messages.h"
+
+/* From the tenth Event that differs only in its message on, the sender puts this before the latest one. */
+#define COMBINED "(combined from similar events): "
 
 enum { NAME_BYTES_MAX = 253 };
 /* Each new warning is compared with these, and a message can name any number of objects. */
 enum { CANDIDATES_MAX = 4 * POD_WARNINGS_MAX };
 
-char *pod_warnings_path(const char *namespace, const char *uid)
+static char *list_path(const char *namespace, const char *uid, const char *filter)
 {
     char *path = kube_path(KUBE_EVENT, namespace, NULL, NULL);
-    CLEANUP_FREE char *selector = xasprintf("involvedObject.uid=%s,type=Warning", uid);
+    CLEANUP_FREE char *selector = xasprintf("involvedObject.uid=%s%s", uid, filter);
     kube_path_add_query(&path, "fieldSelector", selector);
     return path;
+}
+
+char *pod_warnings_path(const char *namespace, const char *uid)
+{
+    return list_path(namespace, uid, ",type=Warning");
+}
+
+char *pod_events_path(const char *namespace, const char *uid)
+{
+    return list_path(namespace, uid, "");
 }
 
 /* The name in text, if text begins with prefix, a name and suffix. The caller frees it. */
@@ -90,48 +106,6 @@ static const char *known_reason(const char *reason)
     return "Unknown";
 }
 
-static const char *probe_of(const char *message)
-{
-    if (str_starts_with(message, "Startup probe "))
-        return "startup";
-    if (str_starts_with(message, "Liveness probe "))
-        return "liveness";
-    return str_starts_with(message, "Readiness probe ") ? "readiness" : NULL;
-}
-
-/* The message has a cause for each node. Most clusters have some tainted nodes, so that comes last. */
-static const char *scheduler_phrase(const char *message)
-{
-    static const char *const known[] = {"Insufficient cpu",
-                                        "Insufficient memory",
-                                        "Insufficient ephemeral-storage",
-                                        "Too many pods",
-                                        "unbound immediate PersistentVolumeClaims",
-                                        "node(s) were unschedulable",
-                                        "pod anti-affinity",
-                                        "topology spread constraints",
-                                        "node affinity",
-                                        "untolerated taint"};
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-        if (strstr(message, known[i]))
-            return known[i];
-    return NULL;
-}
-
-static const char *pull_phrase(const char *message)
-{
-    static const char *const known[] = {"connection refused",    "no such host",
-                                        "i/o timeout",           "failed to verify certificate",
-                                        "pull access denied",    "401 Unauthorized",
-                                        "403 Forbidden",         "429 Too Many Requests",
-                                        "no match for platform", "no space left on device",
-                                        "manifest unknown",      "not found"};
-    for (size_t i = 0; str_starts_with(message, "Failed to pull image ") && i < ARRAY_SIZE(known); i++)
-        if (strstr(message, known[i]))
-            return known[i];
-    return NULL;
-}
-
 static int64_t time_or(const cJSON *object, const char *key, int64_t fallback_us)
 {
     const char *text = json_str(object, key);
@@ -160,13 +134,43 @@ static void keep_newest(struct pod_warnings *warnings)
     truncate_to(warnings, POD_WARNINGS_MAX);
 }
 
+static void merge_cause(struct pod_warning *warning, struct warning_cause cause)
+{
+    struct warning_cause *oldest = warning->causes;
+    for (size_t i = 0; i < warning->cause_count; i++) {
+        struct warning_cause *sum = &warning->causes[i];
+        if (str_equal(sum->phrase, cause.phrase)) {
+            sum->nodes = cause.last_us >= sum->last_us ? cause.nodes : sum->nodes;
+            sum->first_us = MIN(sum->first_us, cause.first_us);
+            sum->last_us = MAX(sum->last_us, cause.last_us);
+            return;
+        }
+        if (sum->last_us < oldest->last_us)
+            oldest = sum;
+    }
+    if (warning->cause_count < WARNING_CAUSES_MAX)
+        warning->causes[warning->cause_count++] = cause;
+    else if (cause.last_us > oldest->last_us)
+        *oldest = cause;
+}
+
+static void add_cause(void *context, const char *phrase, int64_t nodes)
+{
+    struct pod_warning *warning = context;
+    if (phrase)
+        merge_cause(warning, (struct warning_cause){phrase, nodes, warning->first_us, warning->last_us});
+}
+
 static void add(struct pod_warnings *warnings, struct pod_warning warning)
 {
     for (size_t i = 0; i < warnings->count; i++) {
         struct pod_warning *sum = &warnings->items[i];
         if (!str_equal(sum->reason, warning.reason) || !str_equal(sum->probe, warning.probe) ||
-            !str_equal(sum->container, warning.container) || !str_equal(sum->missing, warning.missing))
+            !str_equal(sum->container, warning.container) || !str_equal(sum->missing, warning.missing) ||
+            !str_equal(sum->by, warning.by))
             continue;
+        for (size_t k = 0; k < warning.cause_count; k++)
+            merge_cause(sum, warning.causes[k]);
         sum->count += warning.count;
         if (warning.phrase && (!sum->phrase || warning.last_us >= sum->last_us))
             sum->phrase = warning.phrase;
@@ -181,26 +185,19 @@ static void add(struct pod_warnings *warnings, struct pod_warning warning)
     APPEND(warnings->items, warnings->count, warning);
 }
 
-/* The kubelet writes count and two timestamps. The scheduler writes eventTime and a series. */
-static void add_event(struct pod_warnings *warnings, const cJSON *event)
+static void add_warning(struct pod_warnings *warnings, struct pod_warning warning, const char *reason,
+                        const char *message)
 {
-    const char *message = json_str(event, "message") ?: "";
-    const char *field = json_path_str(event, "involvedObject", "fieldPath", NULL);
-    const cJSON *series = json_get(event, "series");
-    int64_t count = json_int64_or(series ? series : event, "count", 1);
-    int64_t first_us = time_or(event, "firstTimestamp", time_or(event, "eventTime", 0));
-    CLEANUP_FREE char *container = name_between(field ? strchr(field, '{') : NULL, "{", "}");
-    struct pod_warning warning = {
-        .reason = known_reason(json_str(event, "reason")),
-        .probe = probe_of(message),
-        .container = container,
-        .count = MAX(1, MIN(count, INT32_MAX)),
-        .first_us = first_us,
-        .last_us = time_or(series, "lastObservedTime", time_or(event, "lastTimestamp", first_us)),
-    };
-    warning.first_us = first_us ? first_us : warning.last_us;
-    warning.phrase =
-        str_equal(warning.reason, "FailedScheduling") ? scheduler_phrase(message) : pull_phrase(message);
+    warning.reason = known_reason(reason);
+    warning.probe = message_failed_probe(message);
+    warning.phrase = message_phrase(reason, message);
+    if (str_equal(reason, "FailedScheduling"))
+        message_scheduler_causes(message, add_cause, &warning);
+    else
+        add_cause(&warning, message_cause(reason, message), 0);
+    /* Other components use the reason Evicted too. */
+    if (str_equal(reason, "Preempting") || (str_equal(reason, "Evicted") && warning.cause_count))
+        warning.by = "kubelet";
     /* Other messages can be a command's output. */
     bool names_objects = str_equal(warning.reason, "FailedMount") || str_equal(warning.reason, "Failed") ||
                          str_equal(warning.reason, "FailedScheduling");
@@ -213,15 +210,107 @@ static void add_event(struct pod_warnings *warnings, const cJSON *event)
     }
 }
 
-void pod_warnings_parse(const cJSON *list, const char *uid, struct pod_warnings *ret)
+/* Most Normal Events say nothing that the pod's state lacks. */
+static void add_normal(struct pod_warnings *events, struct pod_warning event, const char *reason,
+                       const char *message)
+{
+    event.probe = str_equal(reason, "Killing") ? message_killing_probe(message) : NULL;
+    event.by = message_evictor(reason, message);
+    if (event.probe)
+        event.reason = "Killing";
+    else if (event.by)
+        event.reason = str_equal(reason, "Preempted") ? "Preempted" : "Evicted";
+    else if (str_equal(reason, "SuccessfulAttachVolume"))
+        event.reason = "SuccessfulAttachVolume";
+    if (event.reason)
+        add(events, event);
+}
+
+/* The kubelet writes count and two timestamps. The scheduler writes eventTime and a series. */
+static void add_event(struct pod_warnings *warnings, const cJSON *event)
+{
+    const char *message = json_str(event, "message") ?: "";
+    const char *field = json_path_str(event, "involvedObject", "fieldPath", NULL);
+    const cJSON *series = json_get(event, "series");
+    int64_t count = json_int64_or(series ? series : event, "count", 1);
+    int64_t first_us = time_or(event, "firstTimestamp", time_or(event, "eventTime", 0));
+    CLEANUP_FREE char *container = name_between(field ? strchr(field, '{') : NULL, "{", "}");
+    struct pod_warning warning = {
+        .container = container,
+        .count = MAX(1, MIN(count, INT32_MAX)),
+        .first_us = first_us,
+        .last_us = time_or(series, "lastObservedTime", time_or(event, "lastTimestamp", first_us)),
+    };
+    warning.first_us = first_us ? first_us : warning.last_us;
+    const char *reason = json_str(event, "reason");
+    bool is_warning = str_equal(json_str(event, "type"), "Warning");
+    /* Only the last of the combined Events is known to have this message. Others may be of another probe. */
+    if (str_starts_with(message, COMBINED)) {
+        message += strlen(COMBINED);
+        warning.count--;
+        if (is_warning && warning.count > 0)
+            add_warning(warnings, warning, reason, "");
+        warning.count = 1;
+        warning.first_us = warning.last_us;
+    }
+    if (is_warning)
+        add_warning(warnings, warning, reason, message);
+    else
+        add_normal(warnings, warning, reason, message);
+}
+
+static void parse(const cJSON *list, const char *uid, const char *type, struct pod_warnings *ret)
 {
     *ret = (struct pod_warnings){.status = WARNINGS_READ};
     const cJSON *events = json_get(list, "items"), *event = NULL;
     cJSON_ArrayForEach (event, events)
-        if (str_equal(json_str(event, "type"), "Warning") &&
+        if (str_equal(json_str(event, "type"), type) &&
             str_equal(json_path_str(event, "involvedObject", "uid", NULL), uid))
             add_event(ret, event);
     keep_newest(ret);
+}
+
+void pod_warnings_parse(const cJSON *list, const char *uid, struct pod_warnings *ret)
+{
+    parse(list, uid, "Warning", ret);
+}
+
+static cJSON *describe(const struct pod_warning *warning)
+{
+    cJSON *item = json_make("{%s: %s, %s: %p, %s: %p, %s: %p, %s: %p, %s: %p}", HISTORY_REASON,
+                            warning->reason, HISTORY_CONTAINER, json_optional_str(warning->container),
+                            MEMBER_PROBE, json_optional_str(warning->probe), MEMBER_MISSING,
+                            json_optional_str(warning->missing), MEMBER_PHRASE,
+                            json_optional_str(warning->phrase), MEMBER_BY, json_optional_str(warning->by));
+    json_add_int64(item, MEMBER_COUNT, warning->count);
+    json_add_int64(item, MEMBER_FIRST_US, warning->first_us);
+    json_add_int64(item, MEMBER_LAST_US, warning->last_us);
+    for (size_t i = 0; i < warning->cause_count; i++) {
+        const struct warning_cause *cause = &warning->causes[i];
+        json_append_item(json_get(item, MEMBER_CAUSES) ?: json_add_array(item, MEMBER_CAUSES),
+                         json_make("{%s: %s, %s: %p, %s: %jd, %s: %jd}", MEMBER_PHRASE, cause->phrase,
+                                   MEMBER_NODES, cause->nodes ? json_new_int64(cause->nodes) : NULL,
+                                   MEMBER_FIRST_US, cause->first_us, MEMBER_LAST_US, cause->last_us));
+    }
+    return item;
+}
+
+/* NULL if there are none. */
+static cJSON *describe_all(const cJSON *list, const char *uid, const char *type)
+{
+    struct pod_warnings events;
+    parse(list, uid, type, &events);
+    cJSON *items = events.count ? json_new_array() : NULL;
+    for (size_t i = 0; i < events.count; i++)
+        json_append_item(items, describe(&events.items[i]));
+    pod_warnings_done(&events);
+    return items;
+}
+
+cJSON *pod_events_note(const cJSON *list, const char *uid)
+{
+    return json_make("{%s: %s, %s: %p, %s: %p}", MEMBER_UID, uid, MEMBER_WARNINGS,
+                     describe_all(list, uid, "Warning"), MEMBER_NORMAL, describe_all(list, uid, "Normal"));
 }
 
 void pod_warnings_done(struct pod_warnings *warnings)

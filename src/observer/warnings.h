@@ -1,25 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Reads the Warning Events of one pod. Their messages can quote a probe's output, so no free text is kept. No
- * I/O. */
+ * Reads the Events of one pod. Their messages can quote a probe's output, so no free text is kept. No I/O. */
 #pragma once
 
 #include "base/json.h"
 
 enum warnings_status { WARNINGS_UNREAD, WARNINGS_FORBIDDEN, WARNINGS_READ };
 /* Beyond this, the oldest are left out. */
-enum { POD_WARNINGS_MAX = 16 };
+enum { POD_WARNINGS_MAX = 16, WARNING_CAUSES_MAX = 12 };
 
-/* The sum of the Events that agree in the first four fields. */
+struct warning_cause {
+    const char *phrase; /* static */
+    int64_t nodes;      /* that the scheduler last ruled out for it, or 0 */
+    int64_t first_us;
+    int64_t last_us;
+};
+
+/* The sum of the Events that agree in the first five fields. */
 struct pod_warning {
     const char *reason; /* static; "Unknown" unless Kubernetes itself uses it */
     const char *probe;  /* static: "startup", "liveness" or "readiness"; or NULL */
     char *container;    /* or NULL */
     char *missing;      /* as from pod_warnings_next_missing(), or NULL */
+    const char *by;     /* static: the component that evicts or preempts the pod; or NULL */
     const char *phrase; /* static: a known cause in the newest FailedScheduling; or NULL */
     int64_t count;
     int64_t first_us;
     int64_t last_us;
+    struct warning_cause causes[WARNING_CAUSES_MAX];
+    size_t cause_count;
 };
 
 struct pod_warnings {
@@ -28,9 +37,13 @@ struct pod_warnings {
     size_t count;
 };
 
-/* The path that lists them. The caller frees it. */
+/* The paths that list an object's Warning Events, and all its Events. The caller frees them. */
 char *pod_warnings_path(const char *namespace, const char *uid);
-/* Reads an EventList. Free *ret with pod_warnings_done(). */
+char *pod_events_path(const char *namespace, const char *uid);
+/* The detail of the pod's `warnings` note, which the caller frees. The EventList may be a whole namespace's.
+ */
+cJSON *pod_events_note(const cJSON *list, const char *uid);
+/* Reads the Warning Events of an EventList. Free *ret with pod_warnings_done(). */
 void pod_warnings_parse(const cJSON *list, const char *uid, struct pod_warnings *ret);
 void pod_warnings_done(struct pod_warnings *warnings);
 /* Finds the next `configmap "conf" not found` in *message, which may be NULL, and moves past it. Returns

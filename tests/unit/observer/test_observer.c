@@ -14,6 +14,8 @@
 #define POD PODS_PATH "/mysql-1"
 #define CLAIM V1 "/persistentvolumeclaims/data-mysql-1"
 #define MEMBER "action = 'member' AND name = 'mysql-1'"
+#define EVENTS "action = 'warnings'"
+#define FORCED MEMBER " AND detail ->> '$.forced'"
 #define ALL "action IN ('member', 'workload', 'warnings')"
 #define SPEC                                                                                                 \
     "replicas: 2, serviceName: mysql, selector: {matchLabels: {app: mysql}}, podManagementPolicy: Parallel," \
@@ -108,13 +110,18 @@ static void set_ready(const char *status)
                              status, now()));
 }
 
-static void warn(const char *name, const char *fields)
+static void send_event(const char *type, const char *uid, const char *name, const char *fields)
 {
     create(V1 "/events",
-           TEXT("{apiVersion: v1, kind: Event, metadata: {name: %s}, type: Warning, lastTimestamp: '%s', %s,"
+           TEXT("{apiVersion: v1, kind: Event, metadata: {name: %s}, type: %s, lastTimestamp: '%s', %s,"
                 " involvedObject: {kind: Pod, namespace: default, name: mysql-1, uid: '%s', fieldPath: "
                 "'spec.containers{mysql}'}}",
-                name, now(), fields, uid_of(POD)));
+                name, type, now(), fields, uid));
+}
+
+static void warn(const char *name, const char *fields)
+{
+    send_event("Warning", uid_of(POD), name, fields);
 }
 
 SCENARIO(a_steady_pod_is_noted_once)
@@ -151,6 +158,7 @@ SCENARIO(a_kill_by_a_probe_is_noted_with_the_probe)
     deploy();
     warn("a", "reason: Unhealthy, count: 2, message: 'Liveness probe failed: secret \"hunter2\" not found'");
     warn("b", "reason: Unhealthy, count: 1, message: 'Liveness probe failed: timeout'");
+    send_event("Normal", uid_of(POD), "c", "reason: Killing, message: Container mysql failed liveness probe");
     edit(POD "/status", "{status: {containerStatuses: [{name: mysql, image: 'mysql:8.0', imageID: x, ready: "
                         "true, restartCount: 1,"
                         " lastState: {terminated: {exitCode: 0, reason: Completed, message: hunter2}}}]}}");
@@ -159,6 +167,95 @@ SCENARIO(a_kill_by_a_probe_is_noted_with_the_probe)
     assert_string_equal(all("action = 'warnings'", "warnings[0].probe"), "liveness");
     assert_string_equal(all("action = 'warnings'", "warnings[0].count"), "3");
     assert_string_equal(all("action = 'warnings'", "warnings[0].container"), "mysql");
+    assert_string_equal(all(EVENTS, "normal[0].probe"), "liveness");
+    assert_int_equal(entries("detail LIKE '%hunter2%'"), 0);
+}
+
+SCENARIO(an_ordinary_deletion_is_not_forced_and_takes_no_list)
+{
+    deploy();
+    delete_object(POD);
+    run_for(120);
+    assert_int_equal(entries(FORCED), 0);
+    assert_int_equal(event_lists, 0);
+}
+
+SCENARIO(a_forced_deletion_is_noted_also_of_a_terminating_pod)
+{
+    deploy();
+    const char *first = uid_of(POD);
+    request("DELETE", POD, KUBE_JSON, "{kind: DeleteOptions, gracePeriodSeconds: 0}");
+    run_for(60);
+    const char *second = uid_of(POD);
+    silence_kubelet();
+    delete_object(POD);
+    run_for(60);
+    request("DELETE", POD, KUBE_JSON, "{kind: DeleteOptions, gracePeriodSeconds: 0}");
+    run_for(60);
+    assert_string_equal(all(FORCED, "uid"), TEXT("%s %s", first, second));
+}
+
+/* A real API server does this at an eviction. */
+static void mark_evicted(const char *pod)
+{
+    edit(TEXT("%s/status", pod),
+         "{status: {conditions: [{type: DisruptionTarget, status: 'True', reason: EvictionByEvictionAPI}]}}");
+}
+
+SCENARIO(the_evictor_of_a_pod_that_has_gone_is_noted)
+{
+    deploy();
+    const char *uid = uid_of(POD);
+    mark_evicted(POD);
+    delete_object(POD);
+    run_for(1);
+    send_event("Normal", uid, "a", "reason: Evicted, message: 'Evicted pod: hunter2'");
+    run_for(HOUR_S);
+    assert_string_equal(all(EVENTS, "uid"), uid);
+    assert_string_equal(all(EVENTS, "normal[0].by"), "Karpenter");
+    assert_int_equal(event_lists, 1);
+    assert_int_equal(entries("detail LIKE '%hunter2%'"), 0);
+}
+
+SCENARIO(pods_that_have_gone_share_the_limit_of_lists)
+{
+    start(cluster.scene);
+    create_set(cluster.scene, 30, 1, "mysql:8.0");
+    run_for(120);
+    for (int i = 0; i < 30; i++)
+        mark_evicted(TEXT(PODS_PATH "/mysql-%d", i));
+    delete_object(SET_PATH);
+    run_for(10);
+    assert_in_range(event_lists, 1, 20);
+    run_for(120);
+    assert_int_equal(event_lists, 30);
+}
+
+static void set_container_state(const char *state)
+{
+    edit(POD "/status", TEXT("{status: {containerStatuses: [{name: mysql, image: 'mysql:8.0', imageID: x,"
+                             " ready: false, restartCount: 0, state: %s}]}}",
+                             state));
+}
+
+SCENARIO(a_failed_attach_is_noted_with_each_cause_and_its_end)
+{
+    deploy();
+    warn("a", "reason: FailedAttachVolume, count: 9, message: Multi-Attach error for volume hunter2");
+    silence_kubelet();
+    set_container_state("{waiting: {reason: ContainerCreating}}");
+    run_for(120);
+    warn("b", "reason: FailedAttachVolume, message: 'rpc error: code = NotFound desc = hunter2'");
+    run_for(120);
+    assert_string_equal(all(EVENTS, "warnings[0].causes[1].phrase"), "- code = NotFound");
+    send_event("Normal", uid_of(POD), "c", "reason: SuccessfulAttachVolume, message: hunter2");
+    set_container_state("{running: {}}");
+    set_ready("True");
+    run_for(10);
+    assert_string_equal(last(EVENTS, "normal[0].reason"), "SuccessfulAttachVolume");
+    event_lists = 0;
+    run_for(HOUR_S);
+    assert_int_equal(event_lists, 0);
     assert_int_equal(entries("detail LIKE '%hunter2%'"), 0);
 }
 
@@ -681,6 +778,11 @@ int main(void)
         TEST(a_steady_pod_is_noted_once),
         TEST(an_update_in_place_takes_few_notes_and_no_list),
         TEST(a_kill_by_a_probe_is_noted_with_the_probe),
+        TEST(an_ordinary_deletion_is_not_forced_and_takes_no_list),
+        TEST(a_forced_deletion_is_noted_also_of_a_terminating_pod),
+        TEST(the_evictor_of_a_pod_that_has_gone_is_noted),
+        TEST(pods_that_have_gone_share_the_limit_of_lists),
+        TEST(a_failed_attach_is_noted_with_each_cause_and_its_end),
         TEST(a_missing_object_is_named_once),
         TEST(many_pods_share_the_limit_of_lists),
         TEST(a_deleted_set_is_followed_until_its_volumes_are_gone),
