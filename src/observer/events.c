@@ -142,6 +142,10 @@ void events_follow(struct observer *observer, struct subject *member, const cJSO
         reader->expects_restart |= state_images_differ(before, after);
         if (state_restarts(after) > state_restarts(before)) {
             reader->has_restarted |= !reader->expects_restart;
+            /* Otherwise a probe that kills a slow start would be unknown for up to BACKOFF_MAX_US. */
+            if (reader->has_restarted && !state_restarts(before) &&
+                reader->warnings.status != WARNINGS_FORBIDDEN)
+                reader->backoff_us = MIN(reader->backoff_us, BACKOFF_MIN_US);
             reader->expects_restart = false;
         }
     }

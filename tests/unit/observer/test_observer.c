@@ -171,6 +171,18 @@ SCENARIO(a_kill_by_a_probe_is_noted_with_the_probe)
     assert_int_equal(entries("detail LIKE '%hunter2%'"), 0);
 }
 
+SCENARIO(the_first_kill_of_a_slow_start_is_noted_soon)
+{
+    deploy();
+    silence_kubelet();
+    run_for(600);
+    send_event("Normal", uid_of(POD), "a", "reason: Killing, message: Container mysql failed startup probe");
+    edit(POD "/status", "{status: {containerStatuses: [{name: mysql, image: 'mysql:8.0', imageID: x,"
+                        " ready: false, restartCount: 1}]}}");
+    run_for(40);
+    assert_string_equal(last(EVENTS, "normal[0].probe"), "startup");
+}
+
 SCENARIO(an_ordinary_deletion_is_not_forced_and_takes_no_list)
 {
     deploy();
@@ -778,6 +790,7 @@ int main(void)
         TEST(a_steady_pod_is_noted_once),
         TEST(an_update_in_place_takes_few_notes_and_no_list),
         TEST(a_kill_by_a_probe_is_noted_with_the_probe),
+        TEST(the_first_kill_of_a_slow_start_is_noted_soon),
         TEST(an_ordinary_deletion_is_not_forced_and_takes_no_list),
         TEST(a_forced_deletion_is_noted_also_of_a_terminating_pod),
         TEST(the_evictor_of_a_pod_that_has_gone_is_noted),
