@@ -38,6 +38,9 @@ historyOnly: false
 # Whoever may read such an object then sees the users of its last eight edits, in an annotation.
 # For a StatefulSet, the history names only the tool, such as helm.
 recordUsers: false
+# Saves the last 100 log lines of failing containers beside the journal, for `neoset-audit postmortem --logs`. Logs can hold passwords.
+# It lets the controller read every pod's log in the watched namespaces, and whoever may exec into its pods read the saved ones.
+keepLogs: false
 
 rbac:
   # false: create no roles or bindings. Grant the permissions of the ServiceAccount neoset-controller yourself,

@@ -72,6 +72,8 @@ static const struct option_spec specs[] = {
     {.name = "record-statefulsets", .help = "also journal the rollouts and outages of StatefulSets"},
     {.name = "history-only",
      .help = "only journal those, with get, list and watch; --lease and --listen default to none"},
+    {.name = "keep-logs",
+     .help = "save the last log lines of failing containers beside the journal; they can hold passwords"},
     {.name = "release-allow-namespace",
      .value = "NS",
      .help = "with ENABLE_BRIDGE=true: let any GitLabCore write to this namespace",
@@ -307,6 +309,11 @@ static int read_recording(const struct options *options, struct controller_setti
 {
     settings->is_history_only = option_flag(options, "history-only");
     settings->records_statefulsets = settings->is_history_only || option_flag(options, "record-statefulsets");
+    settings->keeps_logs = option_flag(options, "keep-logs");
+    if (settings->keeps_logs && settings->is_volumes_only && !settings->records_statefulsets)
+        return error_set(
+            err, ERROR_USAGE,
+            "--volumes-only records no pods, so --keep-logs needs --record-statefulsets: add that flag");
     if (!settings->is_history_only)
         return 0;
     if (settings->resizes_statefulsets)

@@ -31,6 +31,7 @@ struct controller_settings {
     bool is_volumes_only;
     bool records_statefulsets;
     bool is_history_only;
+    bool keeps_logs;
     int64_t resize_quiet_us;   /* negative: the default */
     cJSON *release_namespaces; /* arrays of strings */
     cJSON *release_cluster_kinds;

@@ -357,6 +357,7 @@ static int start_controller(struct program *program, struct error **err)
         .contains_bugs = true,
         .journal_path = settings->journal_path,
         .version = NEOSET_VERSION,
+        .keeps_logs = settings->keeps_logs,
         .records_users = settings->records_users,
         .is_history_only = settings->is_history_only,
         .report = report,

@@ -185,12 +185,11 @@ int kept_log_write(const char *journal_path, const struct kept_log *log, const c
     return 0;
 }
 
-size_t kept_logs_prune(const char *journal_path, int64_t now_us)
+void kept_logs_prune(const char *journal_path, int64_t now_us)
 {
     size_t count = 0, first = 0;
     CLEANUP_FREE struct kept_log *logs = kept_logs_list(journal_path, &count);
     while (first < count && (count - first > KEPT_LOGS_MAX ||
                              logs[first].at_us < now_us - KEPT_LOG_AGE_MAX_US || lacks_room(journal_path)))
         delete_log(journal_path, &logs[first++]);
-    return count - first;
 }

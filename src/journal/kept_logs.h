@@ -37,5 +37,5 @@ int kept_log_read(const char *journal_path, const struct kept_log *log, char **r
 /* -ERROR_NO_SPACE while the journal may need the room. */
 int kept_log_write(const char *journal_path, const struct kept_log *log, const char *bytes, size_t length,
                    struct error **err);
-/* Deletes the logs beyond the limits, and those whose room the journal may need. Returns how many remain. */
-size_t kept_logs_prune(const char *journal_path, int64_t now_us);
+/* Deletes the logs beyond the limits, and those whose room the journal may need. */
+void kept_logs_prune(const char *journal_path, int64_t now_us);

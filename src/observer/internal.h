@@ -5,6 +5,7 @@
 
 #include "base/time_text.h"
 #include "control/manager/queue.h"
+#include "observer/logs.h"
 #include "observer/observer.h"
 #include "observer/series.h"
 
@@ -69,6 +70,7 @@ struct observer {
     bool is_listed; /* every source is */
     struct subject *subjects;
     struct claim *claims;
+    struct log_keeper *logs;
     struct schedule notes;
     struct event_lister for_history, for_repair;
 };

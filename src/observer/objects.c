@@ -141,6 +141,7 @@ static void set_pod(struct observer *observer, struct subject *member, const cJS
     else if (observer->is_listed && !json_get(before, MEMBER_UID))
         add_volumes(observer, member, after);
     state_add_gate(after, pod, before);
+    logs_follow(observer->logs, member, before, pod);
     member->mark = observer->sources[KUBE_POD].mark;
     set_state(observer, member, before, after, state_last_start_us(pod));
     events_follow(observer, member, before, after);
@@ -191,6 +192,7 @@ static void take_pod(struct observer *observer, enum kube_resource kind, const c
         set_pod(observer, member, before, pod);
     } else if (is_same) {
         CLEANUP_JSON cJSON *after = json_make("{%s: true}", MEMBER_RELEASED);
+        logs_follow(observer->logs, member, before, NULL);
         set_state(observer, member, before, after, 0);
         events_free(observer, member);
     }

@@ -53,6 +53,7 @@ struct observer *observer_add(struct manager *manager)
                        .schedule = {.queue = queue_make(), .run = events_list_for_repair}}};
     journal_on_pruning(observer->journal, notes_repeat_pruned, observer);
     manager_add(manager, &ops, observer);
+    observer->logs = logs_add(observer);
     return observer;
 }
 

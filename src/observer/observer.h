@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Journals what workloads and their members were, without judging it. Its owner runs the watches and passes
- * their objects on, also on a standby. Its only requests are lists of Events. */
+ * their objects on, also on a standby. It requests only Events and, if asked to, logs. */
 #pragma once
 
 #include "control/manager/manager.h"

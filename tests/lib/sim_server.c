@@ -165,6 +165,12 @@ static void exchange_free(struct exchange *exchange)
     free(exchange);
 }
 
+void sim_server_intercept(struct sim_server *server,
+                          bool (*intercept)(void *context, struct env_sim_call *call))
+{
+    server->hooks.intercept = intercept;
+}
+
 void sim_server_edit_responses(struct sim_server *server, sim_server_editor *edit)
 {
     server->edit = edit;

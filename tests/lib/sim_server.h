@@ -46,6 +46,9 @@ struct kubesim *sim_server_kubesim(struct sim_server *server);
 /* For what kubesim does not model: edit may change the body of each later response, except a watch's. */
 typedef void sim_server_editor(const struct env_sim_call *call, cJSON *body);
 void sim_server_edit_responses(struct sim_server *server, sim_server_editor *edit);
+/* Sets the hook of that name on any server. */
+void sim_server_intercept(struct sim_server *server,
+                          bool (*intercept)(void *context, struct env_sim_call *call));
 
 /* A request of a person, answered at once and never hit by a fault. body: JSON or NULL. The answer's body is
  * the caller's, NULL when it is none. */

@@ -62,7 +62,7 @@ Templates return text: a condition returns "true" or nothing.
 {{- define "neoset.refuseNewerValues" }}
   {{- $tag := .Values.image.tag }}
   {{- $values := set (deepCopy .Values) "recordUsers" (include "neoset.recordsUsers" .) }}
-  {{- $since := dict "resizeStatefulSets" 7 "volumesOnly" 8 "recordUsers" 8 "historyOnly" 9 "recordStatefulSets" 9 }}
+  {{- $since := dict "resizeStatefulSets" 7 "volumesOnly" 8 "recordUsers" 8 "historyOnly" 9 "recordStatefulSets" 9 "keepLogs" 10 }}
   {{- range $name, $minor := $since }}
     {{- if and (get $values $name) (lt (semver $tag).Minor $minor) }}
       {{- $current := print $.Chart.AppVersion (regexFind "-slim$" $tag) }}

@@ -80,6 +80,9 @@ only the reads that a Role cannot grant, and a Role in that namespace gets the o
   {{- if and $top.Values.volumesOnly (eq $role.metadata.name "neoset-controller") }}
     {{- $_ := set $role "rules" (include "neoset.volumesOnlyRules" $top | fromYamlArray) }}
   {{- end }}
+  {{- if and $top.Values.keepLogs (or $top.Values.historyOnly (eq $role.metadata.name "neoset-controller")) }}
+    {{- $_ := set $role "rules" (append $role.rules (dict "apiGroups" (list "") "resources" (list "pods/log") "verbs" (list "get"))) }}
+  {{- end }}
   {{- range $role.rules }}
     {{- if and (has "statefulsets" .resources) (has "create" .verbs) (not $recoversResizes) (ne $role.metadata.name "neoset-resize") }}
     {{- else if and $top.Values.watchNamespace (without .resources "leases" "storageclasses" "ingressclasses" "gatewayclasses") }}

@@ -98,6 +98,12 @@ spec:
             {{- if include "neoset.recordsUsers" . }}
             - --record-users
             {{- end }}
+            {{- if .Values.keepLogs }}
+            {{- if and .Values.volumesOnly (not .Values.recordStatefulSets) }}
+            {{- fail "volumesOnly records no pods, so keepLogs needs recordStatefulSets=true" }}
+            {{- end }}
+            - --keep-logs
+            {{- end }}
             {{- range .Values.extraArgs }}
             {{- if and $.Values.watchNamespace (regexMatch "^(-[nA]|--(namespace|all-namespaces)(=|$))" .) }}
             {{- fail (printf "extraArgs contains %s, which contradicts watchNamespace; remove one of them" .) }}
@@ -105,7 +111,7 @@ spec:
             {{- if regexMatch "^--(no-lease|lease|once|journal|listen)(=|$)" . }}
             {{- fail (printf "extraArgs must not contain %s: the chart sets up the Lease, the journal and the probes" .) }}
             {{- end }}
-            {{- with get (dict "--history-only" "historyOnly" "--record-statefulsets" "recordStatefulSets") (splitList "=" . | first) }}
+            {{- with get (dict "--history-only" "historyOnly" "--record-statefulsets" "recordStatefulSets" "--keep-logs" "keepLogs") (splitList "=" . | first) }}
             {{- fail (printf "set %s=true instead of its flag in extraArgs, because the roles depend on it" .) }}
             {{- end }}
             - {{ quote . }}

@@ -30,6 +30,7 @@ struct manager_options {
     const char *journal_path, *version;
     bool records_users;   /* an admission policy keeps HISTORY_USERS_ANNOTATION, so it can be believed */
     bool is_history_only; /* it writes nothing but its Lease, and counts as no leader */
+    bool keeps_logs;      /* needs journal_path */
     /* A log line. object: "NeoSet/default/mysql", or NULL. */
     void (*report)(void *context, enum report_level level, const char *object, const char *sentence);
     /* A log line for a finished operation. May be NULL. */
@@ -97,6 +98,8 @@ struct manager_services {
     bool contains_bugs;
     bool records_users;
     bool is_history_only;
+    bool keeps_logs;
+    const char *journal_path; /* or NULL */
 };
 /* Valid from manager_make() to manager_free(). */
 const struct manager_services *manager_services(const struct manager *manager);

@@ -48,6 +48,8 @@ struct scene {
     bool with_lease;
     bool once;
     bool is_history_only;
+    bool has_side_files; /* the manager knows the journal's path */
+    bool keeps_logs;
     bool server_is_away; /* for a route that a test makes */
 };
 
@@ -98,6 +100,9 @@ static inline void make_program(struct scene *scene, struct program *program, co
         .identity = identity,
         .once = scene->once,
         .is_history_only = scene->is_history_only,
+        .keeps_logs = scene->keeps_logs,
+        .journal_path = scene->has_side_files ? journal_path : NULL,
+        .version = "test",
         .report = report,
         .ended = ended,
         .context = program,
