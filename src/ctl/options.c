@@ -69,17 +69,18 @@ static const struct option_command commands[] = {
                           "JSON, `fence` is the partition and `stage` is status.currentPartition.",
                       .arguments_min = 1,
                       .arguments_max = 1},
-    [INDEX_WHY] =
-        {.name = "why",
-         .arguments = "NAME",
-         .help = "explain what a rollout is waiting for and how to unblock it",
-         .more = "Reads the cluster, and the last lines of a running or failed hook's log. With "
-                 "--journal, also shows open steps and waits from the "
-                 "controller's journal or a copy of it. Exits with 3 if the rollout has failed. "
-                 "With statefulset/NAME or sts/NAME, explains why the PVCs of a StatefulSet lack the sizes "
-                 "that it declares. With gitlabcore/NAME or glc/NAME, explains a GitLab instance.",
-         .arguments_min = 1,
-         .arguments_max = 1},
+    [INDEX_WHY] = {.name = "why",
+                   .arguments = "NAME",
+                   .help = "explain what a rollout is waiting for and how to unblock it",
+                   .more = "Reads the cluster, and the last lines of a running or failed hook's log. With "
+                           "--journal, also shows open steps and waits from the "
+                           "controller's journal or a copy of it. Exits with 3 if the rollout has failed. "
+                           "With statefulset/NAME or sts/NAME, names a StatefulSet's pods that are down, and "
+                           "explains why its PVCs lack the sizes "
+                           "that it declares; only the PVCs decide the exit code. With gitlabcore/NAME or "
+                           "glc/NAME, explains a GitLab instance.",
+                   .arguments_min = 1,
+                   .arguments_max = 1},
     [INDEX_HISTORY] = {.name = "history",
                        .arguments = "NAME",
                        .help = "list a NeoSet's revisions and, with --journal, its rollouts",

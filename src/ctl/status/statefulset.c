@@ -4,6 +4,7 @@
 #include "cli/hint.h"
 #include "ctl/status/leader.h"
 #include "ctl/status/report.h"
+#include "ctl/status/statefulset_pods.h"
 #include "kube/object.h"
 #include "volume/backup.h"
 #include "volume/converge/recreate.h"
@@ -24,6 +25,7 @@ struct report {
     cJSON *set; /* NULL: a resize has deleted it */
     enum sizes_state state;
     char *message, *next;
+    char *outage; /* the cause, if pods are down and the volumes need nothing */
     bool is_unattended;
     bool is_stuck;
     struct findings findings;
@@ -34,6 +36,7 @@ static void report_done(struct report *report)
     findings_done(&report->findings);
     json_delete(report->set);
     free(report->message);
+    free(report->outage);
     free(report->next);
 }
 #define CLEANUP_REPORT __attribute__((cleanup(report_done)))
@@ -229,6 +232,16 @@ static void take_progress(struct report *report, const struct sizes_progress *pr
     }
 }
 
+/* Trouble with the volumes stays the cause, because it decides the exit code. */
+static void take_outage(struct report *report, const char *outage, const char *next)
+{
+    if (!outage || report->state != SIZES_DONE)
+        return;
+    report->outage = xstrdup(outage);
+    findings_add(&report->findings, "PVCs", "%s", report->message);
+    advise(report, xstrdup(next));
+}
+
 static int read_progress(struct report *report, struct error **err)
 {
     CLEANUP_JSON cJSON *pods = NULL, *claims = NULL, *quotas = NULL, *sets = NULL, *classes = NULL;
@@ -245,6 +258,10 @@ static int read_progress(struct report *report, struct error **err)
         .live = report->set, .claims = claims, .others = sets, .pods = pods, .classes = classes};
     CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(&input, quotas, 0);
     input.desired = progress->desired;
+    CLEANUP_FREE char *outage = NULL, *next = NULL;
+    if (report->is_why && !kube_object_is_deleting(report->set))
+        outage = ctl_find_down_pods(report->set, pods, kube_client_server_us(report->what->server->client),
+                                    &report->findings, &next);
     if (kube_object_is_deleting(report->set))
         take_terminating(report);
     else
@@ -257,6 +274,7 @@ static int read_progress(struct report *report, struct error **err)
         advise(report,
                sizes_declare_command(report->what->server->namespace, report->what->name, progress->goal));
     }
+    take_outage(report, outage, next);
     return 0;
 }
 
@@ -281,6 +299,9 @@ static int report_read(const struct ctl_follow *what, struct report *report, str
 
 static char *cause_of(const struct report *report)
 {
+    if (report->outage)
+        return xasprintf("StatefulSet %s in %s: %s", report->what->name, report->what->server->namespace,
+                         report->outage);
     const char *state = report->state == SIZES_DONE ? "Done" : sizes_state_text(report->state);
     return xasprintf("StatefulSet %s in %s: %s: %s", report->what->name, report->what->server->namespace,
                      state, report->message);

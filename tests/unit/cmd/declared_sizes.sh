@@ -96,5 +96,24 @@ kubectl patch sts/late --type merge -p '{"metadata": {"finalizers": ["example.co
 kubectl delete sts/late --cascade=orphan --wait=false >/dev/null
 says 0 'Terminating: .*example.com/hold' why sts/late
 
+# A bad rollout, and then the rollback that waits for its pod.
+manifest 1Gi | sed 's/db/web/g; s/Parallel/OrderedReady/; s/"web:1"/&, readinessProbe: {tcpSocket: {port: 80}}/; 1i ---' >"$scratch/good.yaml"
+sed s/web:1/web:unready/ "$scratch/good.yaml" >"$scratch/bad.yaml"
+reaches() { kubectl wait --for=jsonpath="{.status.$1}=$2" sts/web --timeout=120s >/dev/null; }
+deploy good
+reaches readyReplicas 2
+deploy bad
+reaches updatedReplicas 1
+says 0 '^StatefulSet web in default: 1 of 2 pods down: web-1 is not Ready.*kubectl describe pod/web-1' why sts/web
+deploy good
+reaches observedGeneration 3
+says 0 'web-1 still has revision .*kubectl delete pod/web-1 -n default' why sts/web
+kubectl delete pod/web-1 >/dev/null
+reaches readyReplicas 2
+says 0 'Done: 2 of 2' why sts/web
+kubectl patch pod/web-0 --subresource status --type merge -p "status: {containerStatuses: [{name: web, image: 'web:1', imageID: x, ready: true,
+  restartCount: 4, lastState: {terminated: {exitCode: 3}}, state: {running: {startedAt: '$(date -u +%FT%TZ)'}}}]}" >/dev/null
+says 0 '^StatefulSet web in default: web-0 is Ready, but .*4 restarts' why sts/web
+
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]
