@@ -95,6 +95,7 @@ static const struct {
     const char *says;   /* part of the sentence */
 } refused[] = {
     {"--history-only", "--volumes-only", "use --record-statefulsets with --volumes-only"},
+    {"--keep-logs", "--volumes-only", "needs --record-statefulsets"},
     {"--history-only", "--lease=neoset-system/neoset", "is for a controller"},
     {"--lease=neo", NULL, "NAMESPACE/NAME"},
     {"--lease=/neo", NULL, "NAMESPACE/NAME"},
