@@ -49,7 +49,13 @@ test('a row links to its postmortem, behind the guards of Bridge', async (t) => 
   await rowOf(page, 'db').click();
   await screenshot(page, 'postmortem-links');
   const [report] = await Promise.all([page.waitForEvent('popup'), page.getByRole('link', { name: 'Last hour' }).click()]);
-  const [summary] = await shows(report.locator('main'), /db was degraded for at least .* after pipeline deployed db:1 → db:crash\. .* exited with code .* This report covers/);
+  // The page is static, and between two crashes the pod is Ready.
+  const reload = async () => {
+    await report.waitForLoadState();
+    await report.reload();
+    return (await shows(report.locator('main'), /.+/))[0];
+  };
+  const [summary] = await until(reload, /db was degraded for at least .* after pipeline deployed db:1 → db:crash\. .* exited with code .* This report covers/);
   assert.ok(summary.includes(CAUSE), summary);
   assert.equal(await report.locator('img, script, [src], [href]').count(), 0);
   for (const [width, media, colorScheme] of [[1440, 'screen', 'light'], [360, 'screen', 'dark'], [700, 'print', 'light']]) {
