@@ -105,9 +105,12 @@ struct audit_filter {
     int64_t until_us;
     int64_t limit;
     /* For operations only. */
-    bool overlaps;      /* match those under way in the time range, not only those begun in it */
-    bool ids_only;      /* the caller reads only ids, so a summary may be left out */
-    bool joins_halves;  /* leave out operations with is_first_half */
+    bool overlaps;     /* match those under way in the time range, not only those begun in it */
+    bool ids_only;     /* the caller reads only ids, so a summary may be left out */
+    bool joins_halves; /* leave out operations with is_first_half */
+    /* Optional. True if the caller needs only the begin entry of this operation. It gets the caller's
+     * context. */
+    bool (*is_routine)(const void *context, const struct journal_operation_record *operation);
     bool is_troubled;   /* see model_is_troubled() */
     const char *reason; /* these two match any part of the text, ignoring case */
     const char *actor;

@@ -7,6 +7,7 @@
 
 /* Kubernetes stores whole seconds, and the watches of two kinds are not in step. */
 #define SLACK_US (2 * US_PER_S)
+#define EVICTION_US (120 * US_PER_S)
 #define LONG_TERMINATION_US (20 * US_PER_S)
 
 static struct event event_of(const struct noted_state *state, enum event_type type,
@@ -34,12 +35,13 @@ static const char *deleter_text(const struct workload *workload, const struct no
     while (next && (!next->uid || str_equal(next->uid, state->previous->uid)))
         next = state_next(next);
     if ((own && own->is_on_delete) || (next && str_equal(next->revision, state->previous->revision)))
-        return " outside a rolling update";
+        return state->previous->reason ? " outside a rolling update"
+                                       : ", and not by the StatefulSet controller";
     return next ? ", and recreated with a changed template" : "";
 }
 
-static void add_deletion(struct events *events, const struct workload *workload,
-                         const struct noted_state *state)
+static void add_deletion(struct events *events, const struct members *members,
+                         const struct workload *workload, const struct noted_state *state)
 {
     const struct noted_state *old = state->previous;
     bool is_same = str_equal(old->uid, state->uid);
@@ -51,14 +53,21 @@ static void add_deletion(struct events *events, const struct workload *workload,
     struct event event = event_of(state, EVENT_POD_TERMINATING, EVENT_WARNING);
     if (str_equal(reason, MEMBERS_EVICTED)) {
         event.severity = old->volume_count > 0 && old->volumes->is_terminating ? EVENT_INFO : EVENT_WARNING;
-        events_tell(events, event, NULL, "was evicted from %s", node);
+        /* Some components announce an eviction before they try it. */
+        const struct member_warning *request = members_find_warning(members, old->uid, "Evicted");
+        const char *by =
+            request && llabs(state->since_us - request->last_us) < EVICTION_US ? request->by : NULL;
+        events_tell(events, event, NULL, "was evicted from %s%s%s", node, by ? " by " : "", by ?: "");
     } else if (str_equal(reason, MEMBERS_PREEMPTED)) {
-        events_tell(events, event, " (" MEMBERS_PREEMPTED ")", "was preempted by the scheduler");
+        events_tell(events, event, " (" MEMBERS_PREEMPTED ")",
+                    "was preempted by the scheduler, for a pod of higher priority");
     } else if (str_equal(reason, "DeletionByTaintManager")) {
         events_tell(events, event, " (DeletionByTaintManager)",
                     "was deleted by Kubernetes, for a taint of %s", node);
     } else if (strstr(reason, "By")) {
         events_tell(events, event, NULL, "was deleted from %s (%s)", node, reason);
+    } else if (is_same && state->is_forced) {
+        events_tell(events, event, NULL, "was deleted by force");
     } else if (state->is_update) {
         event.type = EVENT_POD_DELETED;
         event.severity = EVENT_INFO;
@@ -77,9 +86,15 @@ static void add_removal(struct events *events, const struct noted_state *state)
         first = first->previous;
     struct event event = event_of(state, EVENT_POD_GONE, EVENT_INFO);
     event_set_duration(&event, state->since_us - first->since_us, BOUND_EXACT);
-    if (event.duration_us >= LONG_TERMINATION_US)
+    if (state->previous->is_forced && !first->is_forced) {
+        event.severity = EVENT_WARNING;
+        events_tell(events, event, ". Its kubelet had not reported it stopped",
+                    "was deleted by force, after terminating for %s",
+                    phrase_duration(event.duration_us, event.bound).text);
+    } else if (event.duration_us >= LONG_TERMINATION_US) {
         events_tell(events, event, NULL, "was gone, after terminating for %s",
                     phrase_duration(event.duration_us, event.bound).text);
+    }
 }
 
 static void add_container(struct events *events, const struct noted_state *state,
@@ -178,7 +193,7 @@ static void add_volumes(struct events *events, const struct noted_state *state)
     }
 }
 
-static void add_member(struct events *events, const struct workload *workload,
+static void add_member(struct events *events, const struct members *members, const struct workload *workload,
                        const struct noted_state *first)
 {
     const struct noted_state *served = NULL;
@@ -186,7 +201,7 @@ static void add_member(struct events *events, const struct workload *workload,
     for (const struct noted_state *state = first; state; state = state_next(state)) {
         const struct noted_state *old = state->previous;
         if (old && !state->is_released) {
-            add_deletion(events, workload, state);
+            add_deletion(events, members, workload, state);
             add_removal(events, state);
             add_volumes(events, state);
         }
@@ -199,6 +214,12 @@ static void add_member(struct events *events, const struct workload *workload,
         for (size_t i = 0; i < state->container_count; i++)
             add_container(events, state, &state->containers[i]);
         add_waiting_containers(events, state);
+        if (state->causes && !(old && str_equal(old->causes, state->causes)) &&
+            !members_find_warning(members, state->uid, "Evicted")) {
+            struct event evicted = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
+            evicted.until_us = evicted.at_us;
+            events_tell(events, evicted, NULL, "was evicted by the kubelet: %s", state->causes);
+        }
         /* Any other start ends an outage. */
         if (is_new && state->is_ready && served != old &&
             (served ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL
@@ -235,37 +256,15 @@ static void add_workload_down(struct events *events, const struct workload *work
                phrase_duration(event.duration_us, event.bound).text);
 }
 
-static void add_warning(struct events *events, const struct member_warning *warning)
-{
-    const struct event event = {.type = EVENT_POD_WARNING,
-                                .at_us = warning->first_us,
-                                .until_us = MAX(warning->first_us, warning->last_us),
-                                .namespace = warning->namespace,
-                                .owner = warning->owner,
-                                .kind = "Pod",
-                                .name = warning->pod,
-                                .warning = warning};
-    const char *attempt = str_equal(warning->reason, "FailedScheduling") ? "be scheduled" : "pull its image";
-    CLEANUP_FREE char *what = warning->probe     ? xasprintf("failed its %s probe", warning->probe)
-                              : warning->missing ? xasprintf("needed %s, which was missing", warning->missing)
-                              : warning->phrase  ? xasprintf("could not %s: %s", attempt, warning->phrase)
-                                                 : xasprintf("had the Warning Event %s", warning->reason);
-    CLEANUP_FREE char *details =
-        xasprintf(". Kubernetes reported %s%s%s at least %s", warning->reason,
-                  warning->container ? " for container " : "", warning->container ?: "",
-                  warning->count == 1 ? "once" : phrase_count((size_t)warning->count, "time").text);
-    events_tell(events, event, details, "%s", what);
-}
-
 void events_add_members(struct events *events, const struct members *members)
 {
     for (size_t i = 0; i < members->workload_count; i++) {
         const struct workload *workload = &members->workloads[i];
         for (size_t k = 0; k < workload->member_count; k++)
-            add_member(events, workload, workload->members[k].items);
+            add_member(events, members, workload, workload->members[k].items);
         for (size_t k = 0; k < workload->down_count; k++)
             add_workload_down(events, workload, &workload->downs[k]);
     }
     for (size_t i = 0; i < members->warning_count; i++)
-        add_warning(events, &members->warnings[i]);
+        events_add_warning(events, members, &members->warnings[i]);
 }

@@ -22,6 +22,8 @@ void events_add_outage(struct events *events, const struct model_outage *outage,
 void events_add_primary(struct events *events, const struct model_outage *change,
                         const struct hook_attempts *hooks);
 void events_add_notice(struct events *events, const struct model_notice *notice);
+void events_add_warning(struct events *events, const struct members *members,
+                        const struct member_warning *warning);
 void events_add_members(struct events *events, const struct members *members);
 void events_add_restart(struct events *events, const struct restart *restart, const struct sheet_look *look);
 

@@ -309,6 +309,25 @@ static bool take_operation(void *incidents, struct model_operation *operation)
     return true;
 }
 
+static int compare_ids(const void *a, const void *b)
+{
+    return COMPARE(*(const int64_t *)a, *(const int64_t *)b);
+}
+
+/* Most entries belong to rollouts that completed without trouble. Where members are recorded, each failure
+ * has a trouble or a stall too. */
+static bool is_routine(const void *context, const struct journal_operation_record *record)
+{
+    const struct incidents *incidents = context;
+    if (!str_equal(record->kind, "rollout") || !str_equal(record->outcome, "completed") ||
+        record->begun_us < incidents->since_us ||
+        bsearch(&record->id, incidents->troubled, incidents->notes.trouble_count, sizeof record->id,
+                compare_ids))
+        return false;
+    CLEANUP_FREE char *owner = xasprintf("%s/%s", record->object, record->name);
+    return !older_applies(incidents, &(struct workload_time){record->namespace, owner, 0, record->begun_us});
+}
+
 static bool take_earlier(void *incidents, struct model_operation *operation)
 {
     if (!is_foreign(incidents, operation))
@@ -402,7 +421,13 @@ int incidents_collect(struct audit *audit, const struct audit_filter *window, st
     int r = model_read_members(audit, window, &incidents->notes, &incidents->members, err);
     if (r < 0)
         return r;
-    const struct audit_filter operations = model_operations_in(window);
+    incidents->since_us = window->since_us;
+    incidents->troubled = xcalloc(notes->trouble_count + 1, sizeof *incidents->troubled);
+    for (size_t i = 0; i < notes->trouble_count; i++)
+        incidents->troubled[i] = notes->troubles[i].operation.id;
+    SORT(incidents->troubled, notes->trouble_count, compare_ids);
+    struct audit_filter operations = model_operations_in(window);
+    operations.is_routine = is_routine;
     r = model_each_operation(audit, &operations, false, take_operation, incidents, err);
     SORT(incidents->actions, incidents->action_count, compare_actions);
     for (size_t i = 0; i < incidents->sign_count; i++)

@@ -296,6 +296,7 @@ void incidents_done(struct incidents *incidents)
 {
     older_free(incidents->older);
     free(incidents->failed_scales);
+    free(incidents->troubled);
     free(incidents->items);
     free(incidents->signs);
     free(incidents->actions);

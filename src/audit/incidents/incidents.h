@@ -88,6 +88,8 @@ struct incidents {
     struct older *older;                /* see older.h */
     struct model_outage *failed_scales; /* they have no pod */
     size_t failed_scale_count;
+    int64_t *troubled; /* the ids of the operations that have a trouble, sorted */
+    int64_t since_us;  /* of the notes that were read */
     struct members members;
     struct model_notes notes;
     struct audit *audit;

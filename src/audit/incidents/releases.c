@@ -143,7 +143,9 @@ bool releases_mark_partial(const struct incidents *incidents, const struct audit
     bool is_partial = false;
     for (size_t i = 0; i < incidents->action_count; i++) {
         const struct action *release = &incidents->actions[i];
-        int64_t until_us = release->time.until_us ?: incidents->audit->now_us;
+        int64_t until_us = release->time.until_us
+                               ?: model_known_until_us(incidents->audit, release->operation.journal
+                                                                             ?: incidents->audit->journals);
         if (until_us < window->since_us)
             continue;
         is_partial |=

@@ -102,3 +102,17 @@ int members_ready_after(const struct members *members, const struct model_outage
                     outage->down_us + US_PER_S / 10);
     return level && level->is_below && !level->is_estimate ? level->ready : MODEL_UNKNOWN;
 }
+
+static int compare_key(const void *prefix, const void *warning)
+{
+    return strncmp(prefix, ((const struct member_warning *)warning)->key, strlen(prefix));
+}
+
+const struct member_warning *members_find_warning(const struct members *members, const char *uid,
+                                                  const char *reason)
+{
+    if (!uid || members->warning_count == 0)
+        return NULL;
+    CLEANUP_FREE char *prefix = xasprintf("%s %s ", uid, reason);
+    return bsearch(prefix, members->warnings, members->warning_count, sizeof *members->warnings, compare_key);
+}

@@ -52,9 +52,9 @@ static bool is_same_volume(const struct member_volume *a, const struct member_vo
 static bool is_same_state(const struct noted_state *a, const struct noted_state *b)
 {
     bool is_same = state_runs_same(a, b) && a->is_terminating == b->is_terminating &&
-                   str_equal(a->node, b->node) && str_equal(a->reason, b->reason) &&
-                   a->is_ready == b->is_ready && a->is_released == b->is_released &&
-                   a->replicas == b->replicas && a->start == b->start &&
+                   a->is_forced == b->is_forced && str_equal(a->node, b->node) &&
+                   str_equal(a->reason, b->reason) && a->is_ready == b->is_ready &&
+                   a->is_released == b->is_released && a->replicas == b->replicas && a->start == b->start &&
                    a->scale_deletes == b->scale_deletes && a->is_on_delete == b->is_on_delete &&
                    a->container_count == b->container_count && a->volume_count == b->volume_count;
     for (size_t i = 0; is_same && i < a->container_count; i++)
@@ -134,7 +134,7 @@ static struct noted_states join_notes(struct noted_states notes, int64_t known_u
 static int by_key_then_count(const void *a, const void *b)
 {
     const struct member_warning *left = a, *right = b;
-    return strcmp(left->key, right->key) ?: COMPARE(right->count, left->count);
+    return strcmp(left->key, right->key) ?: COMPARE(right->count, left->count) ?: COMPARE(right->last_us, left->last_us);
 }
 
 static void keep_highest_counts(struct members *members)
@@ -293,6 +293,7 @@ void members_done(struct members *members)
     free(members->workloads);
     free(members->warnings);
     free(members->gaps);
+    free(members->logs);
     arena_done(&members->arena);
     *members = (struct members){0};
 }

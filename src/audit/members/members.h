@@ -5,6 +5,7 @@
 #pragma once
 
 #include "audit/model/model.h"
+#include "journal/kept_logs.h"
 
 /* A workload that is created again after a longer time has only the name in common with the old one. */
 #define MEMBERS_RETURN_US (86400 * US_PER_S)
@@ -58,9 +59,11 @@ struct noted_state {
 
     /* Of a member. */
     const char *revision, *node, *reason;
+    const char *causes;                       /* of an eviction by the kubelet */
     int64_t created_us, deleted_us, ready_us; /* by Kubernetes, in whole seconds; or 0 */
     bool is_ready;                            /* and not terminating */
     bool is_released;                         /* another controller has the pod */
+    bool is_forced;                           /* deleted before its kubelet had reported it stopped */
     bool is_gated;                            /* the controller held its readiness gate closed */
     bool is_update;         /* it begins with a deletion by the StatefulSet controller's rolling update */
     bool lacks_object;      /* by a Warning Event, such as a ConfigMap to mount */
@@ -101,12 +104,20 @@ struct noted_states {
     const struct model_outage *found_outage; /* that was under way when the record began, or NULL */
 };
 
-/* One kind of Warning Event of one pod. */
+/* One kind of Event of one pod. */
 struct member_warning {
-    const char *namespace, *owner, *pod;
+    const char *namespace, *owner, *pod, *uid;
     const char *key; /* equal for the notes that count the same Events */
-    const char *reason, *container, *probe, *missing, *phrase;
+    const char *reason, *container, *probe, *missing;
+    const char *phrase; /* all of its known causes */
+    const char *by;     /* the component that evicts or preempts the pod */
     int64_t count, first_us, last_us;
+};
+
+struct member_log {
+    struct kept_log log;
+    const struct audit_journal *journal;
+    const char *owner;
 };
 
 /* The number of serving pods during a time. It has no length if one pod went down just as another returned.
@@ -159,7 +170,8 @@ struct members {
     struct workload *workloads;
     struct member_warning *warnings;
     struct model_gap *gaps; /* without their texts */
-    size_t workload_count, warning_count, gap_count;
+    struct member_log *logs;
+    size_t workload_count, warning_count, log_count, gap_count;
     struct arena arena;
 };
 
@@ -193,6 +205,8 @@ const struct member_volume *state_find_volume(const struct noted_state *state, c
 /* The workload's first state in this time in which it did not want the pod, or was a new object. */
 const struct noted_state *workload_find_absence(const struct workload *workload, const char *pod,
                                                 int64_t since_us, int64_t until_us);
+const struct member_warning *members_find_warning(const struct members *members, const char *uid,
+                                                  const char *reason);
 /* See model_outage.has_members. */
 bool members_cover(const struct members *members, const struct model_outage *outage);
 /* The serving pods just after it began, or MODEL_UNKNOWN. A note that was written later has a later count. */

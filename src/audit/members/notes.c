@@ -56,6 +56,26 @@ static void read_volumes(struct members *members, const cJSON *list, struct note
     }
 }
 
+/* "2 Insufficient cpu, 1 node(s) had untolerated taint; earlier: ...", or NULL. */
+static const char *keep_causes(struct members *members, const cJSON *object)
+{
+    const cJSON *causes = json_get(object, MEMBER_CAUSES);
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    for (int is_earlier = 0; causes && is_earlier <= 1; is_earlier++) {
+        const char *separator = text.length ? "; earlier: " : "";
+        for (const cJSON *cause = causes->child; cause; cause = cause->next) {
+            if ((json_int64_or(cause, MEMBER_LAST_US, 0) < json_int64_or(object, MEMBER_LAST_US, 0)) !=
+                is_earlier)
+                continue;
+            int nodes = count_of(cause, MEMBER_NODES);
+            buf_addf(&text, "%s%.0d%s%s", separator, nodes, nodes ? " " : "",
+                     json_str(cause, MEMBER_PHRASE) ?: "");
+            separator = ", ";
+        }
+    }
+    return text.length ? arena_copy_text(&members->arena, buf_text(&text)) : NULL;
+}
+
 static void read_state(struct members *members, const cJSON *detail, struct noted_state *state)
 {
     const cJSON *folded = json_get(detail, MEMBER_FOLDED);
@@ -77,6 +97,8 @@ static void read_state(struct members *members, const cJSON *detail, struct note
     state->folded_downs = count_of(folded, MEMBER_DOWNS);
     state->folded_down_us = json_int64_or(folded, MEMBER_DOWN_US, MODEL_UNKNOWN);
     state->folding_us = json_bool_or(detail, MEMBER_FOLDING, false) ? state->noted_us : 0;
+    state->causes = keep_causes(members, detail);
+    state->is_forced = json_bool_or(detail, MEMBER_FORCED, false);
     state->is_gated = json_bool_or(detail, MEMBER_GATED, false);
     state->replicas = count_of(detail, HISTORY_REPLICAS);
     state->start = count_of(detail, MEMBER_START);
@@ -86,9 +108,10 @@ static void read_state(struct members *members, const cJSON *detail, struct note
     read_volumes(members, json_get(detail, MEMBER_VOLUMES), state);
 }
 
-static void add_warnings(struct members *members, const cJSON *detail, const struct noted_state *note)
+static void add_warnings(struct members *members, const cJSON *detail, const char *type,
+                         const struct noted_state *note)
 {
-    const cJSON *list = json_get(detail, MEMBER_WARNINGS);
+    const cJSON *list = json_get(detail, type);
     for (const cJSON *item = list ? list->child : NULL; item; item = item->next) {
         struct member_warning warning = {.namespace = note->namespace,
                                          .owner = note->owner,
@@ -96,14 +119,17 @@ static void add_warnings(struct members *members, const cJSON *detail, const str
                                          .reason = keep(members, item, HISTORY_REASON) ?: "Unknown",
                                          .container = keep(members, item, HISTORY_CONTAINER),
                                          .probe = keep(members, item, MEMBER_PROBE),
-                                         .phrase = keep(members, item, MEMBER_PHRASE),
+                                         .phrase =
+                                             keep_causes(members, item) ?: keep(members, item, MEMBER_PHRASE),
+                                         .by = keep(members, item, MEMBER_BY),
+                                         .uid = keep(members, detail, MEMBER_UID),
                                          .missing = keep(members, item, MEMBER_MISSING),
                                          .count = count_of(item, MEMBER_COUNT),
                                          .first_us = json_int64_or(item, MEMBER_FIRST_US, note->noted_us),
                                          .last_us = json_int64_or(item, MEMBER_LAST_US, note->noted_us)};
-        CLEANUP_FREE char *key = xasprintf("%s %s %s %s %s %lld", json_str(detail, MEMBER_UID) ?: "",
+        CLEANUP_FREE char *key = xasprintf("%s %s %s %s %s %lld", warning.uid ?: "",
                                            warning.reason, warning.container ?: "", warning.probe ?: "",
-                                           warning.missing ?: "", (long long)warning.first_us);
+                                           warning.missing ?: warning.by ?: "", (long long)warning.first_us);
         warning.key = arena_copy_text(&members->arena, key);
         APPEND(members->warnings, members->warning_count, warning);
     }
@@ -114,7 +140,8 @@ void members_add(struct members *members, const struct audit_journal *journal,
 {
     bool is_workload = str_equal(entry->action, MEMBER_NOTE_WORKLOAD);
     bool has_warnings = str_equal(entry->action, MEMBER_NOTE_WARNINGS);
-    if (!is_workload && !has_warnings && !str_equal(entry->action, MEMBER_NOTE))
+    bool is_log = str_equal(entry->action, KEPT_LOG_NOTE);
+    if (!is_workload && !has_warnings && !is_log && !str_equal(entry->action, MEMBER_NOTE))
         return;
     CLEANUP_JSON cJSON *detail = record_detail(entry);
     if (!entry->namespace || !entry->name || !strchr(json_str(detail, HISTORY_OWNER) ?: "", '/'))
@@ -125,8 +152,14 @@ void members_add(struct members *members, const struct audit_journal *journal,
                                 .journal = journal,
                                 .seq = entry->seq,
                                 .noted_us = entry->at_us};
-    if (has_warnings)
-        add_warnings(members, detail, &state);
-    else
+    if (has_warnings) {
+        add_warnings(members, detail, MEMBER_WARNINGS, &state);
+        add_warnings(members, detail, MEMBER_NORMAL, &state);
+    } else if (is_log) {
+        struct member_log log = {.journal = journal, .owner = state.owner};
+        if (kept_log_parse(json_str(detail, KEPT_LOG_FILE) ?: "", &log.log))
+            APPEND(members->logs, members->log_count, log);
+    } else {
         read_state(members, detail, APPEND(members->all.items, members->all.count, state));
+    }
 }

@@ -20,7 +20,7 @@ int64_t periods_hidden_since_us(const struct members *members, const struct note
             high = middle;
     }
     int64_t since_us = 0;
-    while (low > 0 &&
+    while (low > 0 && (since_us ?: INT64_MAX) > before->since_us &&
            (members->gaps[low - 1].until_us ?: INT64_MAX) >= (since_us ?: found->noted_us - LIST_US))
         since_us = members->gaps[--low].since_us - UNCOMMITTED_US;
     return before->folding_us ? before->since_us : MAX(since_us, before->since_us);

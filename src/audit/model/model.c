@@ -206,11 +206,12 @@ static bool is_resize_taken_over(const struct journal_operation_record *part,
 }
 
 static int add_part(struct model_operation *operation, const struct join_part *part,
-                    const struct join_part *last, struct error **err)
+                    const struct join_part *last, bool is_routine, struct error **err)
 {
     struct journal_operation_record *whole = &operation->record;
     struct summary summary = {.operation = operation, .journal = part->journal};
-    int r = journal_read_summary(part->journal->reader, part->record->id, take_entry, &summary, err);
+    int r = (is_routine ? journal_read_entry : journal_read_summary)(part->journal->reader, part->record->id,
+                                                                     take_entry, &summary, err);
     APPEND(operation->parts, operation->part_count, (struct model_part){part->journal, part->record->id});
     /* A new leader reports the failure that it inherits once more. */
     bool inherits_failure = whole->has_failed || str_equal(whole->outcome, "failed");
@@ -330,7 +331,7 @@ static int name_user(const struct audit *audit, struct model_operation *operatio
     return r;
 }
 
-static int summarize(struct audit *audit, struct causes *causes, const struct join *join,
+static int summarize(struct audit *audit, struct causes *causes, const struct join *join, bool is_routine,
                      struct model_operation *ret, struct error **err)
 {
     begin_operation(ret, &join->parts[0]);
@@ -342,7 +343,7 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
             i + 1 < join->count ? join->parts[i + 1].record->begun_us : join_replaced_us(join);
     int r = 0;
     for (size_t i = 0; r == 0 && i < join->count; i++)
-        r = add_part(ret, &join->parts[i], &join->parts[join->count - 1], err);
+        r = add_part(ret, &join->parts[i], &join->parts[join->count - 1], is_routine, err);
     keep_troubles(&ret->notes, 0, false);
     if (r == 0 && join->replaced_by)
         r = add_replacement(ret, join, err);
@@ -415,7 +416,8 @@ int model_read_operation(struct audit *audit, struct model_part part, struct mod
     struct join *join = NULL;
     r = joins_find(audit->joins, part.journal, only.record, &join, err);
     if (r == 0)
-        r = summarize(audit, &causes, join ? join : &(struct join){.parts = &only, .count = 1}, ret, err);
+        r = summarize(audit, &causes, join ? join : &(struct join){.parts = &only, .count = 1}, false, ret,
+                      err);
     causes_clear(&causes);
     free(only.record);
     return r;
@@ -509,11 +511,14 @@ static void visit_join(struct search *search, struct join *join)
         !record_overlaps(filter, begun_us, until_us))
         return;
     join->is_visited = true;
+    bool is_routine =
+        join->count == 1 && filter->is_routine && filter->is_routine(search->context, join->parts->record);
     struct model_operation operation;
     if (filter->ids_only && !filter->outcome && !filter->is_troubled && !filter->reason && !filter->actor)
         begin_operation(&operation, &join->parts[0]);
     else
-        search->result = summarize(search->joins.audit, &search->causes, join, &operation, search->err);
+        search->result =
+            summarize(search->joins.audit, &search->causes, join, is_routine, &operation, search->err);
     restarts_add_interruptions(&search->restarts, &operation);
     search->is_stopped = search->result < 0;
     if (!search->is_stopped && model_matches(filter, &operation))

@@ -5,7 +5,7 @@
 #include "audit/postmortem/moments.h"
 #include "journal/history.h"
 
-enum { FAILURES_SHOWN = 3 };
+enum { FAILURES_SHOWN = 4 };
 /* An outage and the state of its pod are dated separately. */
 #define SLACK_US (2 * US_PER_S)
 
@@ -47,23 +47,21 @@ static bool is_updated(const struct incident *incident)
 static const char *departure_text(const struct incident *incident, const struct moments *moments,
                                   const struct noted_state *down, const struct noted_state *successor)
 {
-    if (down->reason && str_starts_with(down->reason, "Evict"))
-        return "it was evicted";
     if (str_equal(down->reason, HISTORY_REASON_NODE_LOST))
-        return "that node stopped responding";
-    if (str_equal(down->reason, MEMBERS_PREEMPTED))
-        return "the scheduler preempted it";
+        return "stopped responding";
     for (size_t i = 0; i < moments->count; i++)
         if (moments->items[i].event->type == EVENT_POD_TERMINATING && moments->items[i].event->state == down)
-            return down->reason || down->is_found || model_is_statefulset(down->owner)
-                       ? "it was deleted"
-                       : "another client deleted it";
+            return !down->reason && successor && !str_equal(successor->revision, down->previous->revision)
+                       ? "was deleted"
+                       : moments->items[i].text;
+    if (str_equal(down->reason, MEMBERS_EVICTED))
+        return "was evicted";
     bool is_at_once = is_updated(incident) || state_is_deleted(down) ||
                       down->since_us < incident->time.since_us - SLACK_US ||
                       (successor && successor->since_us - down->since_us < SLACK_US);
     if (successor && is_at_once && !str_equal(successor->revision, down->previous->revision))
         return NULL;
-    return state_is_deleted(down) ? "it was deleted" : "it stopped being Ready";
+    return state_is_deleted(down) ? "was deleted" : "stopped being Ready";
 }
 
 static void say_successor(struct document *document, const char *subject, const struct noted_state *healthy,
@@ -89,8 +87,7 @@ static void say_failures(struct document *document, const struct incident *incid
     for (size_t i = 0, shown = 0; i < moments->count && shown < FAILURES_SHOWN; i++) {
         const struct moment *moment = &moments->items[i];
         const struct event *event = moment->event;
-        bool is_trouble = event->type == EVENT_TROUBLE && event->verb &&
-                          !str_equal(event->label, "Evicted") && !strstr(event->label, "By");
+        bool is_trouble = event->type == EVENT_TROUBLE && event->verb && !strstr(event->label, "By");
         if (!is_trouble && event->type != EVENT_CONTAINER_EXITED && event->type != EVENT_POD_WARNING)
             continue;
         if (successor &&
@@ -150,7 +147,8 @@ static void say_first_sign(struct document *document, const struct review *revie
     if (successor && !departure)
         say_successor(document, "it", healthy, STEAL(successor));
     else
-        document_text(document, "%s. ", departure);
+        document_text(document, "%s %s. ",
+                      str_equal(healthy[1].reason, HISTORY_REASON_NODE_LOST) ? "that node" : "it", departure);
     if (!successor)
         say_time_served(document, incident, healthy);
     say_failures(document, incident, &moments, successor, healthy);
@@ -267,8 +265,10 @@ static const struct event *find_last_help(const struct review *review, const str
     for (size_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         bool is_start = event->type == (incident->workload ? EVENT_POD_SCHEDULED : EVENT_POD_CREATED);
-        bool is_deletion = event->type == EVENT_POD_TERMINATING;
-        bool follows_deletion = found && found->type == EVENT_POD_TERMINATING && !found->state->reason;
+        bool is_deletion = event->type == EVENT_POD_TERMINATING ||
+                           (event->type == EVENT_POD_GONE && event->severity != EVENT_INFO);
+        bool follows_deletion = found && (found->type == EVENT_POD_GONE ||
+                                          (found->type == EVENT_POD_TERMINATING && !found->state->reason));
         if (event->at_us > since_us && incident_has_event(incident, event) &&
             (event->type == EVENT_PVC_EXPANDED ||
              (str_equal(event->name, incident->last->name) &&

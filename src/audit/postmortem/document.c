@@ -172,6 +172,23 @@ void document_note(struct document *document, const char *format, ...)
     document_markup(document, "</p>\n", "\n");
 }
 
+/* In Markdown, no text can end an indented block. */
+void document_quote(struct document *document, const char *lines)
+{
+    document_markup(document, "<pre>", "\n");
+    for (size_t length = 0; *lines; lines += length + (lines[length] != '\0')) {
+        length = strcspn(lines, "\n");
+        CLEANUP_FREE char *line = xstrndup(lines, length);
+        document_markup(document, "", "    ");
+        if (document->is_markdown)
+            escape_plain(document->out, line);
+        else
+            add_text(document, line);
+        buf_add_char(document->out, '\n');
+    }
+    document_markup(document, "</pre>\n", "");
+}
+
 void document_table(struct document *document, const char *const *titles)
 {
     document->titles = titles;

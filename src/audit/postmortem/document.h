@@ -28,6 +28,9 @@ void document_badge(struct document *document, enum sheet_tone tone, const char 
 void document_heading(struct document *document, const char *text);
 void document_note(struct document *document, const char *format, ...) DOCUMENT_FORMAT(2);
 
+/* Lines of text, as they are. */
+void document_quote(struct document *document, const char *lines);
+
 /* titles ends with NULL and must outlive the table. A row ends after its last cell. */
 void document_table(struct document *document, const char *const *titles);
 void document_cell(struct document *document, const char *format, ...) DOCUMENT_FORMAT(2);

@@ -85,9 +85,15 @@ static bool has_exited(const struct noted_states *member, const struct workload_
 }
 
 /* Most Warning Events repeat a pod's status, or come with every start. */
-static bool explains(const struct incident *incident, const struct member_warning *warning)
+static bool explains(const struct review *review, const struct incident *incident,
+                     const struct member_warning *warning)
 {
-    if (warning->missing || warning->phrase || str_equal(warning->probe, "liveness"))
+    const struct member_warning *kill =
+        members_find_warning(&review->incidents.members, warning->uid, "Killing");
+    if (kill && warning->probe)
+        return str_equal(warning->reason, "Killing");
+    if (str_equal(warning->by, "kubelet") || str_equal(warning->reason, "SuccessfulAttachVolume") ||
+        warning->missing || warning->phrase || str_equal(warning->probe, "liveness"))
         return true;
     if (has_exited(workload_find_member(incident->workload, warning->pod), &incident->time))
         return str_equal(warning->probe, "startup");
@@ -110,7 +116,7 @@ static bool is_explained(const struct review *review, const struct incident *inc
         if (str_equal(warning->reason, reason) && str_equal(warning->pod, trouble->name) &&
             str_equal(warning->namespace, trouble->namespace) &&
             warning->last_us >= incident->time.since_us - SLACK_US &&
-            warning->first_us <= incident->time.until_us && explains(incident, warning))
+            warning->first_us <= incident->time.until_us && explains(review, incident, warning))
             return true;
     }
     return false;
@@ -127,7 +133,7 @@ static enum rank rank_of(const struct review *review, const struct incident *inc
         return RANK_NONE;
     switch (event->type) {
     case EVENT_POD_WARNING:
-        return !event->warning || explains(incident, event->warning) ? RANK_FAILURE : RANK_NONE;
+        return !event->warning || explains(review, incident, event->warning) ? RANK_FAILURE : RANK_NONE;
     case EVENT_POD_DOWN: /* a deletion, an exit and a lost node have their own events */
         return state && (state_is_deleted(state) || state->reason ||
                          (state->since_us >= event->at_us - US_PER_S && state_has_failure(state)) ||
@@ -143,8 +149,10 @@ static enum rank rank_of(const struct review *review, const struct incident *inc
             return has_exited(workload_find_member(incident->workload, event->name), &incident->time)
                        ? RANK_NONE
                        : RANK_FAILURE;
-        return (state && strstr(event->label, "By")) || is_explained(review, incident, event) ? RANK_NONE
-                                                                                              : RANK_FAILURE;
+        return (state && (state->causes || strstr(event->label, "By"))) ||
+                       is_explained(review, incident, event)
+                   ? RANK_NONE
+                   : RANK_FAILURE;
     case EVENT_PVC_RECREATED:
         return incident->workload ? RANK_NONE : RANK_FAILURE;
     case EVENT_POD_CREATED:
@@ -168,10 +176,12 @@ static enum rank rank_of(const struct review *review, const struct incident *inc
     case EVENT_POD_UPDATED:
     case EVENT_POD_DELETED:
     case EVENT_POD_SCHEDULED:
-    case EVENT_POD_GONE:
+
     case EVENT_LONG_WAIT:
     case EVENT_WRITE_REFUSED:
         return RANK_DETAIL;
+    case EVENT_POD_GONE:
+        return event->severity == EVENT_INFO ? RANK_DETAIL : RANK_FAILURE;
     case EVENT_PROBLEM:
         return event->severity == EVENT_ERROR ? RANK_FAILURE : RANK_DETAIL;
     case EVENT_LEADER_CHANGED:

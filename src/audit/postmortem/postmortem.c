@@ -59,6 +59,7 @@ static void write_page(struct document *document, const struct review *review)
     else
         postmortem_opening(document, review);
     add_subtitle(document, review);
+    postmortem_logs(document, review);
     if (!review->worst)
         postmortem_caveats(document, review);
     if (review->focus)

@@ -373,6 +373,7 @@ static int check_known(const struct review *review, struct error **err)
     bool is_known = review->operation_count + review->notes.outage_count + review->notes.trouble_count +
                         review->notes.failover_count >
                     0;
+    is_known |= record_has_pods(scope->object) && review->incidents.members.workload_count > 0;
     int r = 0;
     for (size_t i = 0; r == 0 && !is_known && i < review->audit->count; i++)
         if (!review->audit->journals[i].is_implicit &&
@@ -481,8 +482,10 @@ static void find_extent(struct review *review)
 int review_read(struct audit *audit, const struct postmortem_request *request, struct review *ret,
                 struct error **err)
 {
-    *ret = (struct review){
-        .audit = audit, .scope = request->filter, .is_about_operation = request->operation != NULL};
+    *ret = (struct review){.audit = audit,
+                           .scope = request->filter,
+                           .quotes_logs = request->quotes_logs,
+                           .is_about_operation = request->operation != NULL};
     for (size_t i = 0; i < audit->count; i++)
         if (!audit->journals[i].is_implicit && audit_reads(audit, &audit->journals[i]))
             ret->known_until_us = MAX(ret->known_until_us, model_known_until_us(audit, &audit->journals[i]));
@@ -498,11 +501,12 @@ int review_read(struct audit *audit, const struct postmortem_request *request, s
         r = model_each_gap(audit, ret->scope.since_us, ret->scope.until_us, keep_gap, ret, err);
     if (r == 0 && !ret->scope.namespace && !review_is_wide(ret))
         r = find_namespace(ret, err);
-    if (r == 0)
-        r = check_known(ret, err);
+
     ret->focus = review_find_operation(ret, reading.asked);
     if (r == 0)
         r = read_incidents(ret, err);
+    if (r == 0)
+        r = check_known(ret, err);
     if (r == 0)
         r = apply_findings(ret, err);
     if (r == 0)

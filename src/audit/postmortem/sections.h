@@ -36,6 +36,7 @@ void postmortem_overview(struct document *document, const struct review *review)
 void postmortem_remarks(struct document *document, const struct review *review,
                         const struct incident *incident);
 void postmortem_chronology(struct document *document, const struct review *review);
+void postmortem_logs(struct document *document, const struct review *review);
 void postmortem_sources(struct document *document, const struct review *review);
 void postmortem_account(struct document *document, const struct review *review,
                         const struct incident *incident);

@@ -7,6 +7,7 @@
 #include "audit/events/sources.h"
 #include "audit/postmortem/postmortem.h"
 #include "journal/history.h"
+#include "journal/kept_logs.h"
 
 #include <inttypes.h>
 #include <regex.h>
@@ -1255,7 +1256,7 @@ static void a_missing_object_is_an_incident_and_other_warnings_are_details(void 
     pass(history, 60);
     note(history, 0, "member", "db-0", POD_STATE("b") ",\"ready\":true");
     up(history, 0, "db-0", down_us, 90);
-    EXPECT(markdown(history, whole_set), "## db was down for 1m30s", "until another client deleted it",
+    EXPECT(markdown(history, whole_set), "## db was down for 1m30s", "until it was deleted by another client",
            "the same template. It needed ConfigMap/conf, which was missing. No earlier",
            "| Pod db-0 had the Warning Event DNSConfigForming");
     EXPECT(html(history), "&#60;i&#62; on &#60;b&#62;", "!<i>");
@@ -1291,6 +1292,84 @@ static void observe(struct history *history, const char *action, const char *mem
 #define DISK(size) ",'volumes':[{'name':'data','uid':'c','volume':'pv','capacity':'" size "'}]"
 #define DISK_FULL ",'exit':{'code':14,'phrase':'no space left on device','finished_us':@1}"
 #define READY ",'ready':true"
+
+static void serve_one_pod(struct history *history)
+{
+    notice(history, "workload", "NeoSet", "\"uid\":\"w\",\"replicas\":1,\"found\":true");
+    observe(history, "member", RUNS("a", "db:1", "") READY ",'found':true", 100);
+}
+
+static void a_healthy_set_was_ready_throughout(void **state)
+{
+    serve_one_pod(*state);
+    notice(*state, "baseline", "NeoSet", "\"uid\":\"w\"");
+    EXPECT(markdown(*state, (struct audit_filter){.namespace = "prod"}), "## db was Ready throughout",
+           "|1111111111", "!outages unknown", "!## Errors");
+    EXPECT(markdown(*state, (struct audit_filter){.namespace = "prod", .since_us = 1}),
+           "## db had no outage while recorded");
+}
+
+static void the_probe_that_killed_a_container_is_named(void **state)
+{
+    serve_one_pod(*state);
+    observe(*state, "member", RUNS("a", "db:1", ",'restarts':1,'exit':{'code':137,'finished_us':@0}"), 5);
+    observe(*state, "warnings",
+            "'uid':'a','warnings':[{'reason':'Unhealthy','probe':'readiness','first_us':@60},{'reason':'"
+            "BackOff'}],"
+            "'normal':[{'reason':'Killing','container':'db','probe':'liveness','count':1,'first_us':@35,'"
+            "last_us':@35}]",
+            5);
+    observe(*state, "member", RUNS("a", "db:1", ",'restarts':1") READY, 5);
+    EXPECT(markdown(*state, whole_set), "It had container db killed for failing its liveness probe",
+           "!It failed its readiness", "!BackOff");
+}
+
+#define EVICTED ",'reason':'EvictionByEvictionAPI','deleted_us':1"
+
+static void a_slow_return_has_its_causes_and_its_phases(void **state)
+{
+    serve_one_pod(*state);
+    observe(*state, "warnings", "'uid':'a','normal':[{'reason':'Evicted','by':'descheduler'}]", 0);
+    observe(*state, "member", RUNS("a", "db:1", "") EVICTED, 40);
+    observe(*state, "member", RUNS("a", "db:1", "") EVICTED ",'forced':true", 0);
+    observe(*state, "member", "'uid':'b','revision':'db:1','reason':'Unschedulable'", 30);
+    observe(*state, "member", RUNS("b", "db:1", ",'waiting':'ContainerCreating'") ",'ready_us':@0", 20);
+    observe(*state, "warnings",
+            "'uid':'b','warnings':[{'reason':'FailedScheduling','first_us':@50,'last_us':@25,'causes':["
+            "{'phrase':'Too many pods','nodes':3,'last_us':@50},{'phrase':'Insufficient "
+            "cpu','nodes':2,'last_us':@25},"
+            "{'phrase':'node(s) had untolerated taint','nodes':1,'last_us':@25}]},"
+            "{'reason':'FailedAttachVolume','first_us':@19,'last_us':@19,'causes':[{'phrase':'Multi-Attach "
+            "error','last_us':@19}]}]",
+            0);
+    observe(*state, "member", RUNS("b", "db:1", "") ",'ready_us':@20", 10);
+    observe(*state, "member", RUNS("b", "db:1", "") READY, 5);
+    EXPECT(markdown(*state, whole_set), "until it was evicted from n by descheduler",
+           "- 07:02:20 db-0 was deleted by force, after terminating for 40.0s",
+           "could not be scheduled: 2 Insufficient cpu, 1 node(s) had untolerated taint; earlier: 3 Too many "
+           "pods",
+           "could not attach a volume: Multi-Attach error", "- 07:03:10 db-0 had its volumes mounted",
+           "40.0s terminating, 30.0s unscheduled, 20.0s being created, 10.0s running but not Ready");
+}
+
+static void a_log_is_quoted_only_on_request_and_as_text(void **state)
+{
+    static const char lines[] = "password hunter2\n```\n</pre><script>\x1b[2J\n";
+    struct history *history = *state;
+    serve_one_pod(history);
+    const struct kept_log log = {"prod", "NeoSet", "db-0", "db", true, now(history)};
+    assert_int_equal(kept_log_write(history->fixture.path, &log, lines, strlen(lines), NULL), 0);
+    CLEANUP_FREE char *file = kept_log_file(&log), *detail = xasprintf("'file':'%s'", file);
+    observe(history, "member", RUNS("a", "db:1", ",'exit':{'code':1,'finished_us':@0}"), 1);
+    observe(history, KEPT_LOG_NOTE, detail, 5);
+    EXPECT(markdown(history, whole_set), "The last lines of 1 log were kept", "!hunter2");
+    struct postmortem_request request = {.filter = whole_set, .quotes_logs = true};
+    EXPECT(report(history, request), "can contain passwords", "<pre>password hunter2\n", "!<script", "!\x1b");
+    request.is_markdown = true;
+    EXPECT(report(history, request), "\n\n    password hunter2\n    ```\n    </pre>");
+    assert_int_equal(kept_logs_prune(history->fixture.path, INT64_MAX), 0);
+    EXPECT(report(history, request), "1 log could not be read", "## db in prod was down for");
+}
 
 static void a_full_disk_ends_after_its_expansion(void **state)
 {
@@ -1532,6 +1611,10 @@ int main(void)
         TEST(a_hook_that_outlasts_its_undone_rollout_is_the_reason),
         TEST(the_time_without_a_leader_begins_at_the_last_renewal),
         TEST(a_missing_object_is_an_incident_and_other_warnings_are_details),
+        TEST(a_healthy_set_was_ready_throughout),
+        TEST(the_probe_that_killed_a_container_is_named),
+        TEST(a_slow_return_has_its_causes_and_its_phases),
+        TEST(a_log_is_quoted_only_on_request_and_as_text),
         TEST(a_full_disk_ends_after_its_expansion),
         TEST(a_deleted_pod_is_not_given_the_trouble_of_the_new_one),
         TEST(a_rollout_is_named_by_the_image_that_it_changes),

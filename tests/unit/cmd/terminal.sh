@@ -57,6 +57,11 @@ shows 'neo/db data 1Gi -> 2Gi' "$list"
 shows 'sts/queue data 1Gi -> 2Gi' "$list" '--journal "$NEOSET_SANDBOX/neoset/neosetctl.db"'
 shows 'templates data=2Gi $' "$status" sts/queue
 shows 'To expand the PVCs further, set the annotation' env -u NEOSET_JOURNAL neosetctl why sts/queue
+rollout=$(neoset-audit list --kind rollout -o name | tail -n 1)
+for report in "show $rollout" "timeline $rollout" "postmortem --for neo/db"; do
+    terminal neoset-audit "$report" '2>/dev/null'
+    is "$report breaks no word" "" "$(LC_ALL=C.UTF-8 grep -E '^.{81}' "$screen")"
+done
 first=$(neoset-audit list -o name | tail -n 1)
 is "show points to its own timeline" 1 "$(neoset-audit show "$first" -o short | grep -c "timeline $first. draws")"
 terminal "$list" -o wide --width 50
