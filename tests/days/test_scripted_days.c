@@ -236,6 +236,14 @@ SCENARIO(a_new_replica_without_a_node_for_six_minutes_is_an_incident)
     assert_seconds("SELECT duration_s FROM incidents", 358, 366);
 }
 
+SCENARIO(a_gap_does_not_hide_the_recorded_wait_for_a_node)
+{
+    add_unschedulable_pod(900);
+    recorders_kill_for(day, 20);
+    scale(1, 30);
+    assert_answer("SELECT reason FROM incidents", "Unschedulable");
+}
+
 SCENARIO(a_volume_that_is_lost_in_a_drain_is_an_incident)
 {
     INSTALL(.replicas = 1, .has_volumes = true);
@@ -263,6 +271,17 @@ SCENARIO(a_takeover_by_a_standby_ends_the_downtime)
     day->active = day->successor = 1;
     assert_seconds("SELECT sum(none_ready_s) FROM incidents", 8, 12);
     assert_seconds("SELECT sum(duration_s) FROM incidents", 8, 12);
+}
+
+SCENARIO(stopping_a_former_active_pod_is_no_incident)
+{
+    INSTALL(.replicas = 2, .has_standbys = true, .strategy = "OnDelete");
+    delete_pod(0, 3);
+    day->active = day->successor = 1;
+    day_wait(day, 900);
+    scale(0, 60);
+    scale(2, 0);
+    assert_answer(INCIDENTS, "0");
 }
 
 SCENARIO(a_recorder_that_starts_in_a_rollout_finds_no_incident)
@@ -357,6 +376,17 @@ SCENARIO(a_second_try_is_no_rollback)
     assert_answer(VERDICTS, "db:crash incident-rolled-back, db:v1 served, db:crash incident");
     assert_answer("SELECT group_concat(change LIKE 'rollout%') FROM incidents", "1,1");
     assert_answer("SELECT group_concat(undo) FROM operations WHERE kind = 'rollout'", "0,1,1");
+}
+
+SCENARIO(a_return_to_a_release_that_recovered_is_a_rollback)
+{
+    INSTALL(.replicas = 1, .is_neoset = true);
+    deploy("v2", 60);
+    fail_probe(0, 5);
+    day_wait(day, 3700);
+    deploy("crash", 60);
+    deploy("v2", 200);
+    assert_answer(VERDICTS, "db:v2 incident, db:crash incident-rolled-back, db:v2 served");
 }
 
 SCENARIO(the_installation_is_no_suspect)
@@ -461,9 +491,11 @@ int main(void)
         TEST(an_hour_at_zero_ends_the_incident_at_the_scale_down),
         TEST(a_new_replica_may_wait_four_minutes_for_a_node),
         TEST(a_new_replica_without_a_node_for_six_minutes_is_an_incident),
+        TEST(a_gap_does_not_hide_the_recorded_wait_for_a_node),
         TEST(a_volume_that_is_lost_in_a_drain_is_an_incident),
         TEST(the_volume_of_a_removed_replica_may_be_deleted),
         TEST(a_takeover_by_a_standby_ends_the_downtime),
+        TEST(stopping_a_former_active_pod_is_no_incident),
         TEST(a_recorder_that_starts_in_a_rollout_finds_no_incident),
         TEST(an_operators_deletions_belong_to_the_rollout),
         TEST(a_late_deletion_belongs_to_the_rollout_in_any_range),
@@ -472,6 +504,7 @@ int main(void)
         TEST(a_drain_is_not_the_fault_of_a_release),
         TEST(an_undo_and_its_rollback_are_one_row_on_a_terminal),
         TEST(a_second_try_is_no_rollback),
+        TEST(a_return_to_a_release_that_recovered_is_a_rollback),
         TEST(the_installation_is_no_suspect),
         TEST(the_opening_names_the_release_that_failed),
         TEST(a_query_over_unrecorded_time_says_so_once),
