@@ -387,7 +387,7 @@ static void answer_how_long(struct answer *answer, const struct review *review)
         answer_say(answer, "%s %s",
                    focus->observed.lacks_start ? "Not observed. It happened after" : "Recorded at",
                    phrase_time(review, focus->record.begun_us).text);
-    else if (focus)
+    else
         answer_say(answer, "The %s took %s", phrase_kind(focus), phrase_took(review, focus).text);
     bool is_harmless = !has_outages && !overlap && !(model_failover_of(focus));
     if (is_harmless && !review->lacks_outages && review->notes.outage_count > 0)
