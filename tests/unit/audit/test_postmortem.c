@@ -1347,8 +1347,8 @@ static void a_slow_return_has_its_causes_and_its_phases(void **state)
     EXPECT(markdown(*state, whole_set), "until it was evicted from n by descheduler",
            "- 07:02:20 db-0 was deleted by force, after terminating for 40.0s",
            "could not be scheduled: 2 Insufficient cpu, 1 node(s) had untolerated taint; earlier",
-           "earlier: 3 Too many pods",
-           "could not attach a volume: Multi-Attach error", "- 07:03:10 db-0 had its volumes mounted",
+           "earlier: 3 Too many pods", "could not attach a volume: Multi-Attach error",
+           "- 07:03:10 db-0 had its volumes mounted",
            "40.0s terminating, 30.0s unscheduled, 20.0s being created, 10.0s running but not Ready");
 }
 
