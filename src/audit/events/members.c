@@ -69,7 +69,7 @@ static void add_deletion(struct events *events, const struct members *members,
     } else if (is_same && state->is_forced) {
         events_tell(events, event, NULL, "was deleted by force");
     } else if (state->is_update) {
-        event.type = EVENT_POD_REPLACED;
+        event.type = EVENT_POD_DELETED;
         event.severity = EVENT_INFO;
         events_tell(events, event, NULL, "was deleted by Kubernetes for a rolling update");
     } else {

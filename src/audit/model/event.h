@@ -26,7 +26,6 @@
     X(POD_REMOVED, "pod-removed")                                                                            \
     X(POD_NOT_READY, "pod-not-ready")                                                                        \
     X(POD_TERMINATING, "pod-terminating")                                                                    \
-    X(POD_REPLACED, "pod-terminating") /* by a StatefulSet's rolling update */                               \
     X(POD_GONE, "pod-gone")                                                                                  \
     X(POD_SCHEDULED, "pod-scheduled")                                                                        \
     X(POD_READY, "pod-ready")                                                                                \

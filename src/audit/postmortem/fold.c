@@ -11,17 +11,11 @@ static const struct tally {
     const char *noun, *verb;
     bool has_names;
 } tallies[] = {
-    {EVENT_PVC_CREATED, "PVC", "created", false},
-    {EVENT_PVC_EXPANDING, "PVC expansion", "began", false},
-    {EVENT_PVC_EXPANDED, "PVC", "expanded", true},
-    {EVENT_POD_DELETED, "pod", "deleted", true},
-    {EVENT_POD_REPLACED, "pod", "deleted", true},
-    {EVENT_POD_CREATED, "pod", "created", true},
-    {EVENT_POD_UPDATED, "pod", "updated", true},
-    {EVENT_POD_UP, "planned outage", "ended", false},
-    {EVENT_HOOK_SUCCEEDED, "hook", "succeeded", false},
-    {EVENT_CREATED, "object", "created", false},
-    {EVENT_CHANGED, "object", "changed", false},
+    {EVENT_PVC_CREATED, "PVC", "created", false},     {EVENT_PVC_EXPANDING, "PVC expansion", "began", false},
+    {EVENT_PVC_EXPANDED, "PVC", "expanded", true},    {EVENT_POD_DELETED, "pod", "deleted", true},
+    {EVENT_POD_CREATED, "pod", "created", true},      {EVENT_POD_UPDATED, "pod", "updated", true},
+    {EVENT_POD_UP, "planned outage", "ended", false}, {EVENT_HOOK_SUCCEEDED, "hook", "succeeded", false},
+    {EVENT_CREATED, "object", "created", false},      {EVENT_CHANGED, "object", "changed", false},
 };
 
 /* A person's step is never routine, nor is the recreation of a StatefulSet, or what happens in an incident.

@@ -175,7 +175,6 @@ static enum rank rank_of(const struct review *review, const struct incident *inc
         return RANK_CHANGE;
     case EVENT_POD_UPDATED:
     case EVENT_POD_DELETED:
-    case EVENT_POD_REPLACED:
     case EVENT_POD_SCHEDULED:
 
     case EVENT_LONG_WAIT:
@@ -291,8 +290,7 @@ static void add_events(struct moments *moments, const struct review *review, con
         bool is_own = !event->owner ||
                       (str_equal(event->owner, time->owner) && str_equal(event->namespace, time->namespace));
         bool is_step = event->type == EVENT_POD_UPDATED || event->type == EVENT_POD_DELETED ||
-                       event->type == EVENT_POD_REPLACED || event->type == EVENT_POD_TERMINATING ||
-                       event->type == EVENT_CONTAINER_EXITED;
+                       event->type == EVENT_POD_TERMINATING || event->type == EVENT_CONTAINER_EXITED;
         bool is_first_pod = healthy && str_equal(event->name, healthy->pod);
         int64_t since_us =
             MIN(time->since_us, is_first_pod ? healthy->until_us : INT64_MAX) - (is_step ? SLACK_US : 0);

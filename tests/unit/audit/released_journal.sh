@@ -101,7 +101,7 @@ done
 
 deletions=$("$audit" export events -o jsonl --journal "$scratch/0.9/recorder.db" 2>/dev/null |
     jq -r 'select(.message | contains("for a rolling update")) | .event' | xargs)
-check "0.9: a rolling update's deletions keep their event" test "$deletions" = "pod-terminating pod-terminating"
+check "0.9: a rolling update's deletions keep their event" test "$deletions" = "pod-deleted pod-deleted pod-deleted pod-deleted"
 
 incidents_of() { # VERSION
     "$audit" export incidents -o jsonl --journal "$scratch/$1/controller-0.db" --journal "$scratch/$1/controller-1.db" 2>/dev/null |
