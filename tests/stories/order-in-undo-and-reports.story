@@ -27,5 +27,5 @@ wait_until waits_for db-primary db-read RolledBack
 check not undo_says db-primary 'this release'
 And the postmortem has the wait, and a command that shows both
 check postmortem_says db-primary 'db-primary waited [0-9]+m[^ ]* for db-read, which goes first'
-read -ra arguments < <(postmortem db-primary | sed -n 's/.*To see them all: neoset-audit //p')
+read -ra arguments < <(postmortem db-primary | sed -n 's/.*Run neoset-audit \(.*\) to see them all.*/\1/p')
 check matches 'db-read-0' "$("$build/neoset-audit" "${arguments[@]}" --journal "$journal" -o markdown)"

@@ -125,10 +125,10 @@ void answer_say_group(struct answer *answer, const struct review *review)
         char since[TIME_TEXT_SIZE];
         time_format_seconds(begin->at_us, since);
         CLEANUP_FREE char *namespace = str_shell_word(text_or(begin->namespace, ""));
-        answer_say(
-            answer,
-            "This NeoSet took turns with others. To see them all: neoset-audit postmortem -n %s --since %s",
-            namespace, since);
+        answer_say(answer,
+                   "This NeoSet took turns with others. Run neoset-audit postmortem -n %s --since %s to see "
+                   "them all",
+                   namespace, since);
         return;
     }
 }

@@ -243,8 +243,8 @@ static const struct fault {
 } faults[] = {
     {crash_and_undo,
      {"## mysql was degraded for ", "until it was updated in place to mysql:crash",
-      "times with code 3 on mysql:crash", "rolled back mysql:crash → mysql:8.0", "!back to revision",
-      "!by another client"}},
+      "exited with code 3 on mysql:crash, ", "times in all", "rolled back mysql:crash → mysql:8.0",
+      "!back to revision", "!by another client"}},
     {hang_and_undo, {"mysql-1 ran mysql:8.0 on ", "1 of 2 pods Ready at worst", "!exited"}},
     {drain_all,
      {"## mysql was down for 1m0", "until it was evicted", "mysql-1 went down too", "volumes unchanged"}},
@@ -260,11 +260,11 @@ static const struct fault {
      {"had 1 volume replaced", "mysql-1 was evicted", "mysql-1 went down. "}},
     {drain_onto_a_waiting_release,
      {"mysql-0 ran mysql:8.0 on ", "until it was evicted", "with mysql:crash", "OnDelete held it back",
-      "began 1m5", "after mysql-0 was deleted by another client"}},
+      "began 1m5", "The pod kept its old template until it was deleted"}},
     {replace_a_crashing_pod,
      {"| info | PVC data-mysql-1 was bound to another volume", "!volume replaced", "!volumes unchanged"}},
     {crash_with_a_priority, {"priorityClassName: unset → system-node-critical"}},
-    {kill_by_probe, {"It exited 3 times with code 0 on mysql:unready"}},
+    {kill_by_probe, {"It exited with code 0 on mysql:unready, 3 times in all"}},
 };
 
 static void expect_count(const char *rows, int count)
