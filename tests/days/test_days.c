@@ -221,6 +221,7 @@ static void days_that_were_once_wrong_are_right(void **state)
         20203, /* a standby's failure, and a gap much later */
         20232, /* a new leader repeats a new replica's brief first state */
         20642, /* a pod that crashes is created in a gap */
+        21347, /* the recorder starts while every pod is being replaced, and finds no Events */
         21389, /* standbys crash with the active pod, and are scaled away later */
         22695, /* a gap has both the installation's end and a drain */
         22871, /* a new replica starts, serves and fails in a gap */

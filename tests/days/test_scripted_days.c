@@ -319,14 +319,32 @@ SCENARIO(a_recorder_that_starts_in_a_rollout_finds_no_incident)
     assert_answer(INCIDENTS, "0");
 }
 
-/* Under OnDelete, a replaced pod that has never been Ready can be a standby, so it has no outage. */
+/* The recorder cannot tell a slow first start from an outage. */
 SCENARIO(a_workload_that_is_found_down_is_not_called_free_of_outages)
+{
+    create_with((struct settings){.replicas = 1, .start = START_LATE}, "v1");
+    recorders_start_in(day, 60);
+    fail_probe(0, 120);
+    assert_contains(page(), "## db had no Ready pod when the recording began");
+}
+
+SCENARIO(without_an_active_pod_a_replaced_one_is_no_standby)
 {
     INSTALL(.replicas = 1, .strategy = "OnDelete", .start = START_LATE);
     cluster_evict_pod(day, 0);
     recorders_start_in(day, 60);
     fail_probe(0, 120);
-    assert_contains(page(), "## db had no Ready pod when the recording began");
+    assert_seconds("SELECT sum(duration_s) FROM outages", 115, 122);
+    assert_contains(page(), "## db was down for at least 1m59s");
+}
+
+SCENARIO(a_replaced_standby_has_no_outage_while_the_active_pod_is_down)
+{
+    INSTALL(.replicas = 2, .has_standbys = true, .start = START_LATE);
+    delete_pod(1, 900);
+    recorders_start_in(day, 60);
+    fail_probe(0, 120);
+    assert_answer("SELECT group_concat(pod) FROM outages", "db-0");
 }
 
 /* These run once for each kind, which is the test's initial state. */
@@ -664,6 +682,8 @@ int main(void)
         TEST(stopping_a_former_active_pod_is_no_incident),
         TEST(a_recorder_that_starts_in_a_rollout_finds_no_incident),
         TEST(a_workload_that_is_found_down_is_not_called_free_of_outages),
+        TEST(without_an_active_pod_a_replaced_one_is_no_standby),
+        TEST(a_replaced_standby_has_no_outage_while_the_active_pod_is_down),
         TEST_BOTH_KINDS(a_failed_installation_is_down_from_its_creation),
         TEST_BOTH_KINDS(a_report_just_after_a_recovery_has_its_end),
         TEST_BOTH_KINDS(a_lower_bound_holds_at_the_moment_of_a_recovery),

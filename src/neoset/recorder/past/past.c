@@ -121,6 +121,24 @@ static void continue_outage(struct recorder *recorder, const struct set_group *g
     loop_wake(controller->loop, group->key);
 }
 
+/* One that serves, has served, or fails. Without it, no other pod is a standby. */
+static bool has_active_pod(const struct set_group *group)
+{
+    for (size_t i = 0; i < group->pod_count; i++)
+        if (group->pods[i].cached->was_ready || group->pods[i].cached->trouble)
+            return true;
+    return false;
+}
+
+/* This needs no Events. A first pod that waits for no other is created as soon as it is desired. */
+static bool is_replacement(const struct past_set *set, const struct neoset_spec *spec,
+                           const struct cached_pod *pod)
+{
+    const int64_t creation_us = 60 * US_PER_S;
+    return pod && pod->created_us - creation_us >= set->scaled_us &&
+           (spec->management != NEOSET_ORDERED_READY || pod->ordinal == spec->start);
+}
+
 static void note_member(struct recorder *recorder, const struct set_group *group, const struct past_set *set,
                         struct past_member *member, int64_t counted_us)
 {
@@ -133,9 +151,10 @@ static void note_member(struct recorder *recorder, const struct set_group *group
     struct past_downs downs = {0};
     if (!member->is_cut)
         downs = past_downs_find(set, member, is_desired ? past->listed_us : 0);
-    /* Under OnDelete, a pod that runs without being Ready can be a standby, as its predecessors were. */
     const struct cached_pod *pod_now = tracking_find_pod(group, member->ordinal);
-    bool may_be_standby = group->set->spec.strategy == NEOSET_ON_DELETE && pod_now &&
+    bool has_active = has_active_pod(group);
+    /* Under OnDelete, a pod that runs without being Ready can be a standby, as its predecessors were. */
+    bool may_be_standby = has_active && group->set->spec.strategy == NEOSET_ON_DELETE && pod_now &&
                           !outage_pod_is_up(pod_now) && !pod_now->trouble;
     for (size_t i = 0; i < downs.count && downs.items[i].since_us < past->listed_us; i++) {
         CLEANUP_JSON cJSON *detail = describe(&downs.items[i], counted_us);
@@ -143,7 +162,8 @@ static void note_member(struct recorder *recorder, const struct set_group *group
             note(recorder, group, MEMBER_NOTE_PAST, member->name, detail);
     }
     free(downs.items);
-    if (downs.goes_on && is_desired && !may_be_standby)
+    bool goes_on = downs.goes_on || (!has_active && is_replacement(set, &group->set->spec, pod_now));
+    if (goes_on && is_desired && !may_be_standby)
         continue_outage(recorder, group, member->ordinal);
     for (struct past_pod *pod = member->pods; pod < member->pods + member->pod_count; pod++) {
         CLEANUP_JSON cJSON *detail = pod_warnings_note(&pod->warnings, &pod->normal, pod->uid);
