@@ -304,8 +304,15 @@ static char *cause_of(const struct report *report)
         return xasprintf("StatefulSet %s in %s: %s", report->what->name, report->what->server->namespace,
                          report->outage);
     const char *state = report->state == SIZES_DONE ? "Done" : sizes_state_text(report->state);
-    return xasprintf("StatefulSet %s in %s: %s: %s", report->what->name, report->what->server->namespace,
-                     state, report->message);
+    /* The state is that of the volumes alone. */
+    int64_t ready = json_int64_or(json_get(report->set, "status"), "readyReplicas", 0);
+    int64_t replicas = json_int64_or(json_get(report->set, "spec"), "replicas", 0);
+    CLEANUP_FREE char *pods =
+        report->state == SIZES_DONE && ready < replicas
+            ? xasprintf(". Only %lld of %lld pods are Ready", (long long)ready, (long long)replicas)
+            : NULL;
+    return xasprintf("StatefulSet %s in %s: %s: %s%s", report->what->name, report->what->server->namespace,
+                     state, report->message, pods ?: "");
 }
 
 static void add_text(struct buf *text, const struct report *report)

@@ -106,6 +106,7 @@ deploy bad
 reaches updatedReplicas 1
 says 0 '^StatefulSet web in default: 1 of 2 pods down: web-1 is not Ready.*kubectl describe pod/web-1' why sts/web
 says 0 'templates data=1Gi PVCs ' why sts/web
+says 0 'Done: 2 of 2 .*Only 1 of 2 pods are Ready' status sts/web
 deploy good
 reaches observedGeneration 3
 says 0 'web-1 still has revision .*kubectl delete pod/web-1 -n default' why sts/web
