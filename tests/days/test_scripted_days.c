@@ -347,6 +347,52 @@ SCENARIO(a_replaced_standby_has_no_outage_while_the_active_pod_is_down)
     assert_answer("SELECT group_concat(pod) FROM outages", "db-0");
 }
 
+SCENARIO(an_error_that_is_found_does_not_follow_the_rollback)
+{
+    INSTALL(.replicas = 2, .strategy = "OnDelete", .start = START_LATE);
+    deploy("none", 1);
+    delete_pod(1, 60);
+    recorders_start_in(day, 30);
+    deploy("v1", 60);
+    assert_contains(page(), "It could not pull its image (start not observed).");
+    assert_null(strstr(page(), "After an edit"));
+}
+
+SCENARIO(crashes_that_are_found_can_be_older_than_their_fix)
+{
+    INSTALL(.replicas = 1, .strategy = "OnDelete", .start = START_LATE);
+    cluster_kill_container(day, 0);
+    day_wait(day, 60);
+    deploy("v2", 60);
+    cluster_kill_container(day, 0);
+    recorders_start_in(day, 5);
+    fail_probe(0, 60);
+    assert_contains(page(), "db-0 had restarted before, so the incident can have begun before");
+}
+
+SCENARIO(a_new_pod_does_not_fail_on_the_node_of_the_old_one)
+{
+    INSTALL(.replicas = 2);
+    deploy("none", 60);
+    assert_contains(page(), "| ErrImagePull in the new pod |");
+}
+
+SCENARIO(pods_that_another_controller_took_are_not_ready_throughout)
+{
+    INSTALL(.replicas = 1, .start = START_LATE);
+    recorders_start_in(day, 1);
+    day_wait(day, 30);
+    cluster_delete_workload(day, "Orphan");
+    day_wait(day, 5);
+    create(V1 "/configmaps", "{apiVersion: v1, kind: ConfigMap, metadata: {name: heir}}");
+    edit(PODS_PATH "/db-0", TEXT("metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: heir, "
+                                 "uid: %s, controller: true}]}",
+                                 uid_of(V1 "/configmaps/heir")));
+    fail_probe(0, 60);
+    assert_contains(page(), "## db had no outage while recorded");
+    assert_contains(page(), "Another controller took pods of StatefulSet/db at");
+}
+
 /* These run once for each kind, which is the test's initial state. */
 static bool is_neoset(void **state)
 {
@@ -684,6 +730,10 @@ int main(void)
         TEST(a_workload_that_is_found_down_is_not_called_free_of_outages),
         TEST(without_an_active_pod_a_replaced_one_is_no_standby),
         TEST(a_replaced_standby_has_no_outage_while_the_active_pod_is_down),
+        TEST(an_error_that_is_found_does_not_follow_the_rollback),
+        TEST(crashes_that_are_found_can_be_older_than_their_fix),
+        TEST(a_new_pod_does_not_fail_on_the_node_of_the_old_one),
+        TEST(pods_that_another_controller_took_are_not_ready_throughout),
         TEST_BOTH_KINDS(a_failed_installation_is_down_from_its_creation),
         TEST_BOTH_KINDS(a_report_just_after_a_recovery_has_its_end),
         TEST_BOTH_KINDS(a_lower_bound_holds_at_the_moment_of_a_recovery),

@@ -311,9 +311,7 @@ const char *repair_left_down(const struct model_operation *operation)
     return NULL;
 }
 
-/* An outage has the reason of its first trouble, even if a healthy pod was deleted and its successor failed.
- */
-static bool has_successors_reason(const struct model_outage *outage, const struct members *members)
+bool outage_has_successors_reason(const struct model_outage *outage, const struct members *members)
 {
     if (!members || !model_outage_has_trouble(outage) || kubelet_reason_is_disruption(outage->reason))
         return false;
@@ -337,7 +335,7 @@ char *phrase_outage_verb(const struct model_outage *outage, const struct members
         buf_addf(&text, " on node %s", outage->node);
     if (outage->reason)
         buf_addf(&text, ": %s%s",
-                 has_successors_reason(outage, members) ? "it was deleted, and the new pod had " : "",
+                 outage_has_successors_reason(outage, members) ? "it was deleted, and the new pod had " : "",
                  outage->reason);
     if (outage->exit_code != MODEL_UNKNOWN)
         buf_addf(&text, " (exit code %d)", outage->exit_code);

@@ -62,6 +62,9 @@ char *phrase_who(const char *user, const char *actor);
  * caller frees it. members may be NULL. */
 char *phrase_outage(const struct model_outage *outage, const struct members *members);
 char *phrase_outage_verb(const struct model_outage *outage, const struct members *members);
+/* An outage has the reason of its first trouble, even if a healthy pod was deleted and its successor failed.
+ */
+bool outage_has_successors_reason(const struct model_outage *outage, const struct members *members);
 /* A repair also completes when a rollout takes its pod over. Returns that pod, or NULL. */
 const char *repair_left_down(const struct model_operation *operation);
 /* All changed fields, or else the short change. The caller frees it. */

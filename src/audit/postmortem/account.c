@@ -107,8 +107,8 @@ static void say_failures(struct document *document, const struct incident *incid
              (successor->created_us > healthy->created_us && successor->created_us <= moment->at_us)))
             say_successor(document, "It", healthy, STEAL(successor));
         shown++;
-        bool follows_edit =
-            moment->at_us > before_response_us(incident) && moment->at_us <= incident->time.until_us;
+        bool follows_edit = moment->at_us > before_response_us(incident) &&
+                            moment->at_us <= incident->time.until_us && !moments_is_found(incident, event);
         document_text(document, "%s %s", follows_edit ? "After an edit, it" : "It", moment->text);
         if (event->type == EVENT_CONTAINER_EXITED && moment->count > 1)
             document_text(document, ", %lld times in all", (long long)moment->count);
@@ -208,6 +208,19 @@ static void say_other_pods(struct document *document, const struct incident *inc
     document_text(document, "%s", buf_text(&text));
 }
 
+/* The pod is older than the change and was found crashing. Its status dates only the last crash. */
+static bool may_precede(const struct incident *incident, const struct action *change)
+{
+    const struct noted_state *found = incident->signs->down ? incident->signs->down->first : NULL;
+    if (!found || !found->is_found || found->previous ||
+        found->created_us >= change->time.since_us - SLACK_US)
+        return false;
+    for (size_t i = 0; i < found->container_count; i++)
+        if (found->containers[i].restarts > 0)
+            return true;
+    return false;
+}
+
 static void say_change(struct document *document, const struct review *review,
                        const struct incident *incident)
 {
@@ -227,6 +240,9 @@ static void say_change(struct document *document, const struct review *review,
     else if (change->is_creation)
         document_text(document, "No change is recorded in the %s from the workload's %s to the incident",
                       earlier.text, origin);
+    else if (may_precede(incident, change))
+        document_text(document, "%s had restarted before, so the incident can have begun before %s",
+                      incident->signs->name, text);
     else if (sign_is_past(incident->signs) && since_us == change->time.since_us)
         document_text(document, "The incident began in the second in which %s", text);
     else if (since_us - change->time.since_us < US_PER_S / 10)
@@ -239,7 +255,9 @@ static void say_change(struct document *document, const struct review *review,
     CLEANUP_FREE char *release =
         rollout && rollout != change && !rollout->is_creation ? action_text(rollout) : NULL;
     if (release)
-        document_text(document, ", and %s after %s", between(rollout->time.since_us, since_us).text, release);
+        document_text(document, "%s %s after %s",
+                      may_precede(incident, change) ? ". Its known part began" : ", and",
+                      between(rollout->time.since_us, since_us).text, release);
     if (rollout && str_equal(rollout->outcome, "completed") && rollout->time.until_us < since_us)
         document_text(document, ". That rollout had completed at %s",
                       phrase_time(review, rollout->time.until_us).text);

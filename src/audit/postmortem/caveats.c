@@ -141,10 +141,29 @@ static void say_operations(struct review *review)
         review_is_wide(review) ? REVIEW_WIDE_OPERATIONS_MAX : REVIEW_OPERATIONS_MAX, REVIEW_STEPS_MAX, cut);
 }
 
+static void say_other_controllers(struct review *review)
+{
+    const struct members *members = &review->incidents.members;
+    for (size_t i = 0, shown = 0; i < members->workload_count && shown < GAPS_SHOWN; i++) {
+        const struct workload *workload = &members->workloads[i];
+        const struct ready_level *level =
+            review_has_workload(review, workload) ? review_find_adoption(review, workload) : NULL;
+        if (!level)
+            continue;
+        shown++;
+        say(review,
+            "Another controller took pods of %s at %s, and this report lacks their outages under it%s",
+            workload->owner, phrase_date(review, level->since_us).text,
+            model_is_statefulset(workload->owner) ? ". If that is a NeoSet, add the controller's journal"
+                                                  : "");
+    }
+}
+
 void review_find_caveats(struct review *review)
 {
     say_operations(review);
     say_downtime(review, false);
     say_downtime(review, true);
+    say_other_controllers(review);
     say_journals(review);
 }

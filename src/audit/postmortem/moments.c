@@ -244,6 +244,14 @@ static bool has_change_between(const struct moments *moments, int64_t since_us, 
     return false;
 }
 
+bool moments_is_found(const struct incident *incident, const struct event *event)
+{
+    const struct noted_state *state =
+        states_at(workload_find_member(incident->workload, event->name), event->at_us);
+    return event->type == EVENT_TROUBLE && state && state->is_found &&
+           llabs(event->at_us - state->noted_us) < SLACK_US && state->since_us < event->at_us - SLACK_US;
+}
+
 static void add_event(struct moments *moments, const struct review *review, const struct incident *incident,
                       const struct event *event, bool joins_pods)
 {
@@ -319,6 +327,13 @@ static void add_events(struct moments *moments, const struct review *review, con
                          (event->incident && event->incident->since_us == time->since_us);
         if (is_own && is_inside && (!pod || str_equal(event->name, pod)))
             add_event(moments, review, incident, event, joins_pods);
+    }
+    for (size_t i = 0; i < moments->count; i++) {
+        struct moment *moment = &moments->items[i];
+        if (!moment->event || !moments_is_found(incident, moment->event))
+            continue;
+        CLEANUP_FREE char *text = moment->text;
+        moment->text = xasprintf("%s (start not observed)", text);
     }
 }
 

@@ -28,6 +28,8 @@ void moments_done(struct moments *moments);
 
 /* The first failing pod's last Ready state before the incident, or NULL. It has a next state. */
 const struct noted_state *moments_last_healthy(const struct incident *incident);
+/* The pod had this trouble already when it was listed, so the event's time is not its start. */
+bool moments_is_found(const struct incident *incident, const struct event *event);
 /* The changes to tell, from shortly before the incident. Returns the first, and sets the end. */
 const struct action *moments_actions(const struct review *review, const struct incident *incident,
                                      const struct action **ret_end);

@@ -12,6 +12,21 @@ bool review_has_workload(const struct review *review, const struct workload *wor
            review_overlaps(review, levels->items->since_us, levels->items[levels->count - 1].until_us);
 }
 
+const struct ready_level *review_find_adoption(const struct review *review, const struct workload *workload)
+{
+    CLEANUP_FREE char *heir =
+        xasprintf("%s/%s", model_is_statefulset(workload->owner) ? "NeoSet" : "StatefulSet",
+                  owner_name(workload->owner));
+    if (members_find_workload(&review->incidents.members, workload->namespace, heir))
+        return NULL;
+    for (size_t i = 0; i < workload->levels.count; i++) {
+        const struct ready_level *level = &workload->levels.items[i];
+        if (level->ready == MODEL_UNKNOWN && review_overlaps(review, level->since_us, level->until_us))
+            return level;
+    }
+    return NULL;
+}
+
 bool review_has_past(const struct review *review)
 {
     const struct model_past *past = &review->incidents.notes.past;
@@ -76,7 +91,7 @@ static enum health health_of(const struct review *review, const struct workload 
     const struct ready_levels *levels = &workload->levels;
     bool lacks_start = review->scope.since_us && review->scope.since_us < workload->recorded_us &&
                        state_has_older_pod(workload->own.items);
-    enum health health = lacks_start || review->gap_count > 0 ||
+    enum health health = lacks_start || review->gap_count > 0 || review_find_adoption(review, workload) ||
                                  MIN(review->scope.until_us, review->audit->now_us) > time->until_us
                              ? HEALTH_UNKNOWN
                              : HEALTH_READY;

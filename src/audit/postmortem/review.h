@@ -62,6 +62,8 @@ int review_keep_one_cluster(struct review *review, struct model_part asked, cons
 
 /* Its members were recorded within the scope. */
 bool review_has_workload(const struct review *review, const struct workload *workload);
+/* The first time in the range in which a controller that the report lacks had its pods, or NULL. */
+const struct ready_level *review_find_adoption(const struct review *review, const struct workload *workload);
 /* All of it is from --reconstruct. */
 static inline bool review_is_reconstructed(const struct review *review)
 {

@@ -312,7 +312,11 @@ static void add_outages(struct document *document, const struct review *review)
         else
             document_cell(document, "unknown");
         document_cell(document, "%s", text_or(phrase_id(review, outage->operation).text, "none"));
-        reason_cell(document, outage);
+        /* A recorded outage has the node of the pod that went down. */
+        if (!outage->is_past && outage_has_successors_reason(outage, &review->incidents.members))
+            document_cell(document, "%s in the new pod", outage->reason);
+        else
+            reason_cell(document, outage);
     }
     end_table(document, OUTAGES_SHOWN, notes->outage_count, "the longest", "outages.csv");
 }
