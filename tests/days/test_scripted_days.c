@@ -347,6 +347,16 @@ SCENARIO(a_replaced_standby_has_no_outage_while_the_active_pod_is_down)
     assert_answer("SELECT group_concat(pod) FROM outages", "db-0");
 }
 
+SCENARIO(a_replaced_standby_has_no_outage_while_the_active_pod_serves)
+{
+    INSTALL(.replicas = 2, .has_standbys = true, .start = START_LATE);
+    delete_pod(1, 900);
+    recorders_start_in(day, 60);
+    day_wait(day, 120);
+    assert_answer("SELECT count(*) FROM outages", "0");
+    assert_answer(INCIDENTS, "0");
+}
+
 SCENARIO(an_error_that_is_found_does_not_follow_the_rollback)
 {
     INSTALL(.replicas = 2, .strategy = "OnDelete", .start = START_LATE);
@@ -361,13 +371,25 @@ SCENARIO(an_error_that_is_found_does_not_follow_the_rollback)
 SCENARIO(crashes_that_are_found_can_be_older_than_their_fix)
 {
     INSTALL(.replicas = 1, .strategy = "OnDelete", .start = START_LATE);
-    cluster_kill_container(day, 0);
-    day_wait(day, 60);
+    for (int crash = 0; crash < 2; crash++) {
+        cluster_kill_container(day, 0);
+        day_wait(day, 60);
+    }
     deploy("v2", 60);
     cluster_kill_container(day, 0);
     recorders_start_in(day, 5);
     fail_probe(0, 60);
     assert_contains(page(), "db-0 had restarted before, so the incident can have begun before");
+}
+
+SCENARIO(a_first_crash_that_is_found_follows_the_change)
+{
+    INSTALL(.replicas = 1, .strategy = "OnDelete", .start = START_LATE);
+    deploy("v2", 60);
+    cluster_kill_container(day, 0);
+    recorders_start_in(day, 5);
+    fail_probe(0, 60);
+    assert_contains(page(), "The incident began 1m");
 }
 
 SCENARIO(a_new_pod_does_not_fail_on_the_node_of_the_old_one)
@@ -730,8 +752,10 @@ int main(void)
         TEST(a_workload_that_is_found_down_is_not_called_free_of_outages),
         TEST(without_an_active_pod_a_replaced_one_is_no_standby),
         TEST(a_replaced_standby_has_no_outage_while_the_active_pod_is_down),
+        TEST(a_replaced_standby_has_no_outage_while_the_active_pod_serves),
         TEST(an_error_that_is_found_does_not_follow_the_rollback),
         TEST(crashes_that_are_found_can_be_older_than_their_fix),
+        TEST(a_first_crash_that_is_found_follows_the_change),
         TEST(a_new_pod_does_not_fail_on_the_node_of_the_old_one),
         TEST(pods_that_another_controller_took_are_not_ready_throughout),
         TEST_BOTH_KINDS(a_failed_installation_is_down_from_its_creation),

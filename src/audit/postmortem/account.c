@@ -216,7 +216,7 @@ static bool may_precede(const struct incident *incident, const struct action *ch
         found->created_us >= change->time.since_us - SLACK_US)
         return false;
     for (size_t i = 0; i < found->container_count; i++)
-        if (found->containers[i].restarts > 0)
+        if (found->containers[i].exits > 1)
             return true;
     return false;
 }

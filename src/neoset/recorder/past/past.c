@@ -124,9 +124,11 @@ static void continue_outage(struct recorder *recorder, const struct set_group *g
 /* One that serves, has served, or fails. Without it, no other pod is a standby. */
 static bool has_active_pod(const struct set_group *group)
 {
-    for (size_t i = 0; i < group->pod_count; i++)
-        if (group->pods[i].cached->was_ready || group->pods[i].cached->trouble)
+    for (size_t i = 0; i < group->pod_count; i++) {
+        const struct cached_pod *pod = group->pods[i].cached;
+        if (pod->ready == IS_TRUE || pod->was_ready || pod->trouble)
             return true;
+    }
     return false;
 }
 
