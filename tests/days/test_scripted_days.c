@@ -392,6 +392,29 @@ SCENARIO(a_first_crash_that_is_found_follows_the_change)
     assert_contains(page(), "The incident began 1m");
 }
 
+SCENARIO(a_crash_loop_that_is_found_has_no_exact_start)
+{
+    INSTALL(.replicas = 1, .start = START_LATE);
+    deploy("v2", 30);
+    for (int crash = 0; crash < 3; crash++) {
+        day_wait(day, 50);
+        cluster_kill_container(day, 0);
+    }
+    recorders_start_in(day, 5);
+    fail_probe(0, 60);
+    assert_contains(page(), "The incident began at most 3m");
+    assert_contains(page(), " or earlier |  | kubesim-node-"); /* its first Ready */
+}
+
+SCENARIO(a_crashing_pod_that_was_never_ready_is_down_from_its_creation)
+{
+    INSTALL(.replicas = 1, .start = START_LATE);
+    deploy("crash", 100);
+    recorders_start_in(day, 5);
+    day_wait(day, 60);
+    assert_contains(page(), "The incident began 2.0s after");
+}
+
 SCENARIO(a_new_pod_does_not_fail_on_the_node_of_the_old_one)
 {
     INSTALL(.replicas = 2);
@@ -756,6 +779,8 @@ int main(void)
         TEST(an_error_that_is_found_does_not_follow_the_rollback),
         TEST(crashes_that_are_found_can_be_older_than_their_fix),
         TEST(a_first_crash_that_is_found_follows_the_change),
+        TEST(a_crash_loop_that_is_found_has_no_exact_start),
+        TEST(a_crashing_pod_that_was_never_ready_is_down_from_its_creation),
         TEST(a_new_pod_does_not_fail_on_the_node_of_the_old_one),
         TEST(pods_that_another_controller_took_are_not_ready_throughout),
         TEST_BOTH_KINDS(a_failed_installation_is_down_from_its_creation),

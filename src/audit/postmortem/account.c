@@ -208,17 +208,30 @@ static void say_other_pods(struct document *document, const struct incident *inc
     document_text(document, "%s", buf_text(&text));
 }
 
-/* The pod is older than the change and was found crashing. Its status dates only the last crash. */
-static bool may_precede(const struct incident *incident, const struct action *change)
+/* A pod's status dates only its last crash, so the incident can be older than its known part. */
+static bool was_found_crashing(const struct incident *incident)
 {
     const struct noted_state *found = incident->signs->down ? incident->signs->down->first : NULL;
     if (!found || !found->is_found || found->previous ||
-        found->created_us >= change->time.since_us - SLACK_US)
+        incident->time.since_us - found->created_us < SLACK_US)
         return false;
     for (size_t i = 0; i < found->container_count; i++)
         if (found->containers[i].exits > 1)
             return true;
     return false;
+}
+
+static bool may_precede(const struct incident *incident, const struct action *change)
+{
+    return was_found_crashing(incident) &&
+           incident->signs->down->first->created_us < change->time.since_us - SLACK_US;
+}
+
+static struct phrase time_since(const struct incident *incident, const struct action *change)
+{
+    bool is_bounded = was_found_crashing(incident) && !may_precede(incident, incident->change);
+    return phrase_duration(llabs(incident->time.since_us - change->time.since_us),
+                           is_bounded ? BOUND_AT_MOST : BOUND_EXACT);
 }
 
 static void say_change(struct document *document, const struct review *review,
@@ -248,7 +261,7 @@ static void say_change(struct document *document, const struct review *review,
     else if (since_us - change->time.since_us < US_PER_S / 10)
         document_text(document, "The incident began just after %s", text);
     else
-        document_text(document, "The incident began %s after %s", earlier.text, text);
+        document_text(document, "The incident began %s after %s", time_since(incident, change).text, text);
     if (change != rollout && change->hold.by && change->hold.since_us <= since_us &&
         since_us < change->hold.until_us)
         document_text(document, ", which %s was holding back", change->hold.by);
@@ -257,7 +270,7 @@ static void say_change(struct document *document, const struct review *review,
     if (release)
         document_text(document, "%s %s after %s",
                       may_precede(incident, change) ? ". Its known part began" : ", and",
-                      between(rollout->time.since_us, since_us).text, release);
+                      time_since(incident, rollout).text, release);
     if (rollout && str_equal(rollout->outcome, "completed") && rollout->time.until_us < since_us)
         document_text(document, ". That rollout had completed at %s",
                       phrase_time(review, rollout->time.until_us).text);

@@ -88,8 +88,9 @@ static void add_row(struct document *document, const struct review *review, cons
                   (is_older || first->is_found) && !is_just_created(first) ? "or earlier"
                   : is_update                                              ? "in place"
                                                                            : "new pod");
+    bool may_have_served = first->is_found && (run->ready == first || !is_just_created(first));
     document_cell(document, "%s%s", run->ready ? phrase_time(review, run->ready->since_us).text : "not seen",
-                  run->ready == first && first->is_found ? " or earlier" : "");
+                  run->ready && may_have_served ? " or earlier" : "");
     document_cell(document, "%s",
                   last->is_open || review_ends_before(review, last->until_us)
                       ? ""
@@ -124,8 +125,9 @@ void postmortem_pods(struct document *document, const struct review *review)
     for (size_t i = 0; i < shown; i++)
         add_row(document, review, &runs[i]);
     document_table_end(document);
-    document_note(document, "Exits are those in that row's time that no update or deletion asked for. "
-                            "Restarts are the pod's total at its end.");
+    document_note(document,
+                  "Exits are those recorded in that row's time that no update or deletion asked for. "
+                  "Restarts are the pod's total at its end.");
     if (shown < count)
         document_note(document, "Showing %zu of %zu. With --csv DIR, members.csv has all of them.", shown,
                       count);
