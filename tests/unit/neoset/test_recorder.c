@@ -163,10 +163,14 @@ static void create_stop_event(void)
 SCENARIO(a_replaced_standby_is_not_found_as_an_outage)
 {
     create_statefulset("db:unready", "podManagementPolicy: Parallel, updateStrategy: {type: OnDelete},");
+    /* db-0 restarts as the active pod. */
+    request("PATCH", PODS_PATH "/db-0", "application/strategic-merge-patch+json",
+            "{spec: {containers: [{name: db, image: 'db:1'}]}}");
+    run_for(30);
     create_stop_event();
     delete_pod(2);
     record();
-    assert_int_equal(entries(DOWNS " OR action = 'past' AND object = 'Pod'"), 0);
+    assert_int_equal(entries(DOWNS " OR action = 'past' AND object = 'Pod' AND name <> 'db-0'"), 0);
 }
 
 SCENARIO(an_old_pod_was_replaced_for_the_release_of_its_last_event)
