@@ -29,6 +29,7 @@ create() { # NAMESPACE NAME
     kubectl rollout status -n "$1" "sts/$2" --timeout=60s
 } >/dev/null
 # The simulated kubelet has no memory limits, so it falls silent and this writes what a real one does.
+# Its node counts as lost 40 s later.
 kill_for_memory() { # NAMESPACE
     kubectl annotate -n "$1" pod db-0 kubesim.neo.io/behaviour=node-lost
     sleep 1
@@ -59,7 +60,6 @@ kubectl patch sts/web -p '{"metadata": {"annotations": {"kubernetes.io/change-ca
     "spec": {"template": {"spec": {"containers": [{"name": "db", "image": "db:2"}]}}}}' >/dev/null
 sleep 3
 kubectl patch sts/web --field-manager helm -p '{"spec": {"template": {"spec": {"containers": [{"name": "db", "image": "db:1"}]}}}}' >/dev/null
-kill_for_memory broken
 kill_for_memory default
 
 gives 0 'db was down for at least 1.0s.*is reconstructed.*--history-only.*OOMKilled \(exit code 137\)' \
@@ -81,6 +81,7 @@ is "beside another namespace's journal" 114 "$(value "$counts" --journal other.d
 neoset-controller --history-only --once -n blind --journal later.db 2>/dev/null
 is 'a creation that was observed, and found later' scale "$(value 'SELECT kind FROM operations' --journal watching.db --journal later.db -n blind)"
 # Like a journal of 0.9, this one has no past: its list of Events was still failing.
+kill_for_memory broken
 start_recorder broken stopped.db
 stop_recorder
 neoset-controller --history-only --once -n broken --journal statuses.db 2>/dev/null
