@@ -244,12 +244,18 @@ struct event_facts event_facts_of(const cJSON *event)
                                 .last_us = last_us};
 }
 
+void event_facts_done(struct event_facts *facts)
+{
+    free(facts->container);
+}
+
 void pod_warnings_add(struct pod_warnings *warnings, const cJSON *event)
 {
-    const struct event_facts facts = event_facts_of(event);
-    CLEANUP_FREE char *container = facts.container;
-    struct pod_warning warning = {
-        .container = container, .count = facts.count, .first_us = facts.first_us, .last_us = facts.last_us};
+    CLEANUP_EVENT_FACTS struct event_facts facts = event_facts_of(event);
+    struct pod_warning warning = {.container = facts.container,
+                                  .count = facts.count,
+                                  .first_us = facts.first_us,
+                                  .last_us = facts.last_us};
     const char *reason = json_str(event, "reason"), *message = facts.message;
     bool is_warning = str_equal(json_str(event, "type"), "Warning");
     /* Only the last of the combined Events is known to have this message. Others may be of another probe. */

@@ -39,12 +39,14 @@ struct pod_warnings {
 
 /* Of one Event. */
 struct event_facts {
-    char *container;     /* or NULL; the caller frees it */
+    char *container;     /* or NULL */
     const char *message; /* never NULL */
     bool is_combined;    /* it stands for several Events, of which only the last had this message */
     int64_t count, first_us, last_us;
 };
 struct event_facts event_facts_of(const cJSON *event);
+void event_facts_done(struct event_facts *facts);
+#define CLEANUP_EVENT_FACTS __attribute__((cleanup(event_facts_done)))
 
 /* The paths that list an object's Warning Events, and all its Events. The caller frees them. */
 char *pod_warnings_path(const char *namespace, const char *uid);

@@ -276,8 +276,7 @@ void evidence_add_event(struct evidence *evidence, const cJSON *event)
     const char *name = json_str(about, "name"), *uid = json_str(about, "uid"),
                *kind = json_str(about, "kind");
     bool is_of_pod = str_equal(kind, "Pod");
-    const struct event_facts facts = event_facts_of(event);
-    CLEANUP_FREE char *container = facts.container;
+    CLEANUP_EVENT_FACTS struct event_facts facts = event_facts_of(event);
     if (!name || facts.last_us <= 0 || (!is_of_pod && !str_equal(kind, "StatefulSet")))
         return;
     evidence->events_us = MIN(evidence->events_us, MAX(facts.last_us, kube_object_created_us(event)));
