@@ -48,6 +48,15 @@ def await_driver_error(way: Way) -> None:
                                "the driver reports no error"))
 
 
+def add_third_pod(way: Way, gibibytes: int) -> None:
+    way.replicas = 3
+    way.request(gibibytes)
+    if isinstance(way, Deployment):  # `why` names the new pod until it is Ready, but that is no failure
+        require(way.output.endswith("exit 0"), f"`why` fails: {way.output}")
+        eventually(lambda: require(sum(map(is_ready, way.cluster.all("Pod").values())) == 3, "db-2 is not Ready"))
+        way.neosetctl("why", "statefulset/db")
+
+
 # --- the situations ---
 
 def raise_size(way: Way) -> None:
@@ -99,8 +108,7 @@ def refused_typo(way: Way) -> None:
     edit_class(way, allowVolumeExpansion=False)
     way.request(6)
     eventually(lambda: require(any(word in way.told() for word in ("StorageClass", "Stalled=True")), way.told()))
-    way.replicas = 3
-    way.request(1)
+    add_third_pod(way, 1)
 
 
 def fixed_class(way: Way) -> None:
@@ -110,8 +118,7 @@ def fixed_class(way: Way) -> None:
 
 def new_pod(way: Way) -> None:
     raise_size(way)
-    way.replicas = 3
-    way.request(2)
+    add_third_pod(way, 2)
 
 
 def smaller_pvcs(way: Way) -> None:
