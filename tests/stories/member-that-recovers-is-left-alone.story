@@ -21,3 +21,4 @@ wait_until message_says db 'crash recovery.*To stop it now, run kubectl delete p
 stays 5 images_are db app:v2same app:v2
 behave db-1 never-ready
 wait_until 20 pod_is db-0 '.spec.containers[0].image' app:v1
+wait_until pod_is db-0 '.spec.readinessGates[0].conditionType as $gate | .status.conditions[] | select(.type == $gate).status' True
