@@ -133,7 +133,9 @@ static void begin_delete(cJSON *set)
 {
     cJSON *metadata = json_get(set, "metadata");
     cJSON *finalizers = json_new_array();
-    json_append_str(finalizers, "orphan");
+    json_append_str(finalizers, is_faulty("finalizer") ? "a/hold" : "orphan");
+    if (is_faulty("foreground"))
+        json_append_str(finalizers, "foregroundDeletion");
     json_set_str(metadata, "deletionTimestamp", "2026-01-01T00:00:00Z");
     json_set_item(metadata, "finalizers", finalizers);
 }
@@ -182,10 +184,6 @@ static int delete_set(const char *path, const char *file)
     CLEANUP_FREE char *line = xasprintf("{\"delete\":\"%s\"}", name);
     add_line("writes", line);
     begin_delete(set);
-    if (is_faulty("finalizer"))
-        cJSON_SetValuestring(json_path(set, "metadata", "finalizers", NULL)->child, "a/hold");
-    if (is_faulty("foreground"))
-        json_append_str(json_path(set, "metadata", "finalizers", NULL), "foregroundDeletion");
     if (is_faulty("collector-off"))
         json_set_item(state, "looks", json_new_int64(FOR_EVER));
     return 0;
