@@ -133,9 +133,7 @@ static void begin_delete(cJSON *set)
 {
     cJSON *metadata = json_get(set, "metadata");
     cJSON *finalizers = json_new_array();
-    json_append_str(finalizers, is_faulty("finalizer") ? "a/hold" : "orphan");
-    if (is_faulty("foreground"))
-        json_append_str(finalizers, "foregroundDeletion");
+    json_append_str(finalizers, "orphan");
     json_set_str(metadata, "deletionTimestamp", "2026-01-01T00:00:00Z");
     json_set_item(metadata, "finalizers", finalizers);
 }
@@ -184,6 +182,13 @@ static int delete_set(const char *path, const char *file)
     CLEANUP_FREE char *line = xasprintf("{\"delete\":\"%s\"}", name);
     add_line("writes", line);
     begin_delete(set);
+    cJSON *finalizers = json_path(set, "metadata", "finalizers", NULL);
+    if (is_faulty("finalizer")) {
+        cJSON_DeleteItemFromArray(finalizers, 0); /* the garbage collector has done its part */
+        json_append_str(finalizers, "a/hold");
+    }
+    if (is_faulty("foreground"))
+        json_append_str(finalizers, "foregroundDeletion");
     if (is_faulty("collector-off"))
         json_set_item(state, "looks", json_new_int64(FOR_EVER));
     return 0;
