@@ -41,7 +41,7 @@ class Command(Operation):
 class Resize(Command):
     kind = "StatefulSet"
     same, newer = Request("db:1", 2), Request("db:3", 3)
-    more_changes = ("abandon", "rerun", "uninstall")
+    more_changes = ("abandon", "rerun", "uninstall", "unbound")
 
     def install(self) -> None:
         self.cluster.start_resizer()
@@ -68,6 +68,15 @@ class Resize(Command):
                 return
             require(result.code == 0, f"the deployment failed: {result.output.splitlines()[-1]}")
         self.wanted = request
+
+    def scale(self) -> None:
+        """Waits for the new pod's PVC, because a resize refuses one that is not Bound (then_unbound)."""
+        super().scale()
+        if self.sets():
+            eventually(lambda: require(self.phase_of("data-db-2") == "Bound", "the new pod's PVC is not Bound"))
+
+    def phase_of(self, claim: str) -> str:
+        return self.cluster.all(PVC).get(claim, {}).get("status", {}).get("phase", "")
 
     def template_size(self, name: str = "db") -> int:
         return size_of(self.cluster.all("StatefulSet")[name]["spec"]["volumeClaimTemplates"][0])
@@ -130,6 +139,30 @@ class Resize(Command):
             require(self.cluster.apply(document), f"after the rerun, {document['metadata']['name']} cannot be applied")
         self.wanted = self.same
         eventually(self.check_workload)
+        self.remember()
+        self.resume()
+
+    def then_unbound(self) -> None:
+        """A third PVC waits for its pod. That may stop the resize until it is deleted, but not with the StatefulSet absent."""
+        self.cluster.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {
+            "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "late"},
+            "provisioner": "kubesim.neo.io/volumes", "allowVolumeExpansion": True,
+            "volumeBindingMode": "WaitForFirstConsumer"}, allow=409)
+        template = self.manifest(self.old)["spec"]["volumeClaimTemplates"][0]
+        pending = manifest(PVC, "data-db-2", spec={**template["spec"], "storageClassName": "late"})
+        pending["metadata"]["labels"] = {"app": "db"}
+        require(self.cluster.apply(pending), "the PVC is invalid")
+        had_begun_recreating = not self.sets() or uid_of(self.sets()["StatefulSet"]) != self.first_uid
+        self.remember()
+        result = self.cluster.neosetctl("continue")
+        require(self.sets(), "the StatefulSet stays absent")
+        self.check()
+        if not had_begun_recreating:
+            require(result.code != 0 and "2Gi: is Pending" in result.output, "the Pending PVC was not refused")
+            for name, claim in self.cluster.all(PVC).items():
+                require(size_of(claim) == size_of(self.found_claims[name]), f"the refused resize expanded PVC {name}")
+        self.cluster.delete(PVC, "data-db-2")
+        eventually(lambda: require(not self.phase_of("data-db-2"), "the deleted PVC stays"))
         self.remember()
         self.resume()
 
