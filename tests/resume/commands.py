@@ -143,7 +143,7 @@ class Resize(Command):
         self.resume()
 
     def then_unbound(self) -> None:
-        """A third PVC waits for its pod. That may stop the resize until it is deleted, but not with the StatefulSet absent."""
+        """A third PVC waits for its pod. That may stop the resize, but never while the StatefulSet is absent."""
         self.cluster.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {
             "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "late"},
             "provisioner": "kubesim.neo.io/volumes", "allowVolumeExpansion": True,
