@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A signed chart repository on loopback, and a client for it. Source it at the top of the tree.
 # Sets $build, $work and $repo (the served directory), and exports the controller's chart settings.
+. tests/lib/checks.sh
 
 build=${NEOSET_BUILD:-build/gcc}
 HELM_BINARY=${HELM_BINARY:-$(tools/helm)}
@@ -79,20 +80,9 @@ render() { # VERSION [GLOBAL.TEST-VALUES [MORE-MEMBERS]]
     ask "{\"render\": \"$1\", \"spec\": {\"chart\": {\"values\": {\"global\": {\"test\": {${2:-}}}}}}${3:+, $3}}"
 }
 reply() { jq -r "$@" "$work/reply"; }
+reply_holds() { reply -e "$1" >/dev/null; } # FILTER
 
-# --- results ---
-
-passed=0 failed=0
-check() { # WHAT COMMAND...
-    if "${@:2}" >/dev/null; then
-        echo "ok   $1"
-        passed=$((passed + 1))
-    else
-        echo "FAIL $1: $(reply -c '.status // del(.objects)')"
-        failed=$((failed + 1))
-    fi
-}
-summary() {
-    echo "$passed passed, $failed failed"
-    [ "$failed" = 0 ]
+count_failure() { # TEXT: also prints the last reply
+    failed=$((failed + 1))
+    echo "FAIL $1: $(reply -c '.status // del(.objects)')"
 }

@@ -11,13 +11,13 @@ delete neoset db orphan
 wait_until gone neoset db
 neoset db replicas=2 partition=1 image=app:v2
 wait_until status_is db doneOrdinals '[1]'
-check status_is db currentRevisionName "$current"
+assert status_is db currentRevisionName "$current"
 Then lost pods come back on the images they had
 for pod in db-0 db-1; do
     old=$(get pod $pod .metadata.uid)
     from_now
     delete pod $pod
     wait_until pod_is $pod ".metadata.uid != \"$old\" and .status.phase == \"Running\"" true
-    check images_are db app:v1 app:v2
+    assert images_are db app:v1 app:v2
 done
-check never_ran db-1 app:v1
+assert never_ran db-1 app:v1

@@ -18,6 +18,6 @@ Then a pod lost below the partition comes back on the old image
 old=$(get pod db-0 .metadata.uid)
 delete pod db-0
 wait_until pod_is db-0 ".metadata.uid != \"$old\" and .status.phase == \"Running\"" true
-check images_are db app:v1 app:v2
+assert images_are db app:v1 app:v2
 edit db partition=0
 wait_until completed db

@@ -16,4 +16,4 @@ When the image changes
 set_image db app:v2
 wait_until completed db
 Then each runs it
-check images_are db app:v2 app:v2
+assert images_are db app:v2 app:v2

@@ -8,7 +8,7 @@ When they must be ready for an hour
 edit db minReadySeconds=3600
 Then none is available
 wait_until status_is db availableReplicas 0
-check status_is db readyReplicas 2
+assert status_is db readyReplicas 2
 When that is taken back
 edit db minReadySeconds=0
 Then both are

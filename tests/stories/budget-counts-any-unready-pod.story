@@ -17,4 +17,4 @@ When pod 0 is well again
 behave db-0 ok
 Then the rollout goes on
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2

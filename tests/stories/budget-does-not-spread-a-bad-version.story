@@ -14,8 +14,8 @@ When the image cannot be pulled
 set_image db app:none
 pause_for 10
 Then no healthy pod is taken, and at most two pods are on the bad image
-check always_ready db 2
-check matches '^[0-2]$' "$(pods db 'map(select(.spec.containers[0].image == "app:none")) | length')"
+assert always_ready db 2
+assert matches '^[0-2]$' "$(pods db 'map(select(.spec.containers[0].image == "app:none")) | length')"
 When the image is a good one
 behave db-0 ok
 behave db-1 ok

@@ -9,4 +9,4 @@ set_image db app:v2
 wait_until completed db
 Then the stage went 3, then 0
 wait_until stages_were db 0 3 0
-check restarts_are db 1 1 1 1
+assert restarts_are db 1 1 1 1

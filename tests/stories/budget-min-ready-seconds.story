@@ -9,6 +9,6 @@ When the image changes
 set_image db app:v2
 wait_until completed db
 Then at each moment two were available, as the controller says
-check is 2 "$(set_events db | gojq -s 'map(.object.status.availableReplicas) | min')"
+assert is 2 "$(set_events db | gojq -s 'map(.object.status.availableReplicas) | min')"
 And the pods started at least four seconds apart
-check is true "$(list pod '[.[].status.containerStatuses[0].state.running.startedAt | fromdate] | sort | [.[1] - .[0], .[2] - .[1]] | all(. >= 4)')"
+assert is true "$(list pod '[.[].status.containerStatuses[0].state.running.startedAt | fromdate] | sort | [.[1] - .[0], .[2] - .[1]] | all(. >= 4)')"

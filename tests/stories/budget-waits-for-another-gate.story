@@ -21,7 +21,7 @@ from_now
 set_image db app:v3
 Then the other pod keeps serving
 wait_until message_says db "another controller's readiness gate"
-check images_are db app:v2 app:v3
+assert images_are db app:v2 app:v3
 When the change is undone
 set_image db app:v2
 Then the canary goes back at once, and the rollout ends when it is Ready
@@ -29,4 +29,4 @@ wait_until 20 images_are db app:v2 app:v2
 stays 5 not completed db
 balancer db-1 True
 wait_until completed db
-check always_ready db 1
+assert always_ready db 1

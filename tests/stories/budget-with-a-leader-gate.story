@@ -5,10 +5,10 @@ Given two pods, of which only the leader is Ready
 neoset db replicas=2 type=Recreate 'template.spec.readinessGates=[{"conditionType":"example.com/leader"}]'
 wait_until status_is db currentRevisionProven true
 And a NeoSet that is not Ready before that pod is
-check message_says db 'no pod is Ready'
-check reports db Reconciling PodsUnavailable
-check condition_is db Available False
-check status_is db availableReplicas 0
+assert message_says db 'no pod is Ready'
+assert reports db Reconciling PodsUnavailable
+assert condition_is db Available False
+assert status_is db availableReplicas 0
 must "the gate of db-1" PATCH "$(path_of pod db-1 status)" \
     '{"status":{"conditions":[{"type":"example.com/leader","status":"True"}]}}' application/strategic-merge-patch+json
 wait_until status_is db readyReplicas 1
@@ -32,4 +32,4 @@ wait_until message_says db 'readiness to Containers'
 And that setting completes the rollout
 edit db updateStrategy.inPlaceUpdateStrategy.readiness=Containers
 wait_until completed db
-[[ $SERVER_HAS != *clock* ]] || check status_ends db
+[[ $SERVER_HAS != *clock* ]] || assert status_ends db

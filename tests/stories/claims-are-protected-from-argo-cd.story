@@ -17,7 +17,7 @@ When a NeoSet of two pods is created
 neoset db replicas=2 claim=data
 wait_until settled db
 Then its new, mounted and retained PVCs are protected, and keep their options
-check options_are data-db-1 'Prune=false,Delete=false IgnoreExtraneous'
+assert options_are data-db-1 'Prune=false,Delete=false IgnoreExtraneous'
 wait_until options_are data-db-0 'Prune=false,Prune=true, Delete=false IgnoreExtraneous'
 wait_until options_are data-db-5 'Prune=false,Delete=false IgnoreExtraneous'
 And the other PVC is left alone

@@ -23,10 +23,10 @@ Then one claim asks for it, and the others wait for what its storage says
 wait_until request_is data-db-0 2Gi
 wait_until condition_is db VolumesConverged False
 wait_until message_says db "0 of 3 PVCs.*data-db-0: "
-check request_is data-db-1 1Gi
-check request_is data-db-2 1Gi
+assert request_is data-db-1 1Gi
+assert request_is data-db-2 1Gi
 # (In virtual time the Lease looks long expired to neosetctl.)
-[ "$SERVER" = sim ] || check matches "is waiting: .*data-db-0.*Next: kubectl wait neo/db" "$(neosetctl why db)"
+[ "$SERVER" = sim ] || assert matches "is waiting: .*data-db-0.*Next: kubectl wait neo/db" "$(neosetctl why db)"
 When that one has grown
 volume data-db-0 2Gi
 Then the others follow, the one that was scaled away too
@@ -36,20 +36,20 @@ And when all have grown, the set says so
 volume data-db-1 2Gi
 volume data-db-2 2Gi
 wait_until condition_is db VolumesConverged True
-check uids_are db "$pods"
-check restarts_are db 0 0
-check always_ready db 2
+assert uids_are db "$pods"
+assert restarts_are db 0 0
+assert always_ready db 2
 When the template returns to its earlier size
 edit db volumeClaimTemplates.0.spec.resources.requests.storage=1Gi
 Then the set keeps its volumes, and is ready
 wait_until condition_is db VolumesConverged False
-check condition_is db Ready True
+assert condition_is db Ready True
 When any other smaller size is asked for
 edit db volumeClaimTemplates.0.spec.resources.requests.storage=1500Mi
 Then the controller refuses it
 wait_until condition_is db Stalled True
-[ "$SERVER" = sim ] || check why_says db 'Next: kubectl edit neo/db .*restore the size'
-check request_is data-db-0 2Gi
+[ "$SERVER" = sim ] || assert why_says db 'Next: kubectl edit neo/db .*restore the size'
+assert request_is data-db-0 2Gi
 When the size is restored
 edit db volumeClaimTemplates.0.spec.resources.requests.storage=2Gi
 Then the set is ready again

@@ -11,4 +11,4 @@ scale db 1
 wait_until pods_are db 0
 Then the claim stays with its owner
 stays 3 claims_are data-db-0 data-db-1
-check is other "$(get claim data-db-1 '[.metadata.ownerReferences[].name] | join(" ")')"
+assert is other "$(get claim data-db-1 '[.metadata.ownerReferences[].name] | join(" ")')"

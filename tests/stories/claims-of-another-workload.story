@@ -53,4 +53,4 @@ And then stops using it
 scale other 0
 Then that PVC is ours too
 wait_until written_are data-db-1 data-db-3
-check list_is claim 'map(.spec.resources.requests.storage) | unique | join(" ")' 1Gi
+assert list_is claim 'map(.spec.resources.requests.storage) | unique | join(" ")' 1Gi

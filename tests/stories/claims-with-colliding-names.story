@@ -11,7 +11,7 @@ neoset db replicas=1 claim=a-b volumeClaimTemplates.0.spec.resources.requests.st
     'persistentVolumeClaimRetentionPolicy={"whenDeleted":"Delete","whenScaled":"Delete"}'
 wait_until settled db
 Then it does not take the PVC for its own
-check matches '^PVC a-b-db-0 ' "$(get neoset db '.status.conditions[] | select(.type == "VolumesConverged").message')"
+assert matches '^PVC a-b-db-0 ' "$(get neoset db '.status.conditions[] | select(.type == "VolumesConverged").message')"
 scale db 0
 wait_until pods_are db ""
 stays 3 object_is claim a-b-db-0 '.metadata | "\(.annotations["apps.neo.io/step"]) \(.ownerReferences) \(.deletionTimestamp)"' "$version null null"

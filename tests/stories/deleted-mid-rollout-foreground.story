@@ -12,4 +12,4 @@ Then it and its pods go, and the claims stay
 wait_until gone neoset db
 wait_until pods_are db ""
 stays 2 pods_are db ""
-check claims_are data-db-0 data-db-1 data-db-2
+assert claims_are data-db-0 data-db-1 data-db-2

@@ -16,5 +16,5 @@ When the set is made again, with the new template
 neoset db image=app:v2
 Then it takes them over and finishes
 wait_until 120 settled db 3
-check images_are db app:v2 app:v2 app:v2
-check uids_are db "$uids"
+assert images_are db app:v2 app:v2 app:v2
+assert uids_are db "$uids"

@@ -14,5 +14,5 @@ neoset db replicas=2 image=app:v2
 start_controller
 Then it has pods of its own
 wait_until settled db 2
-check images_are db app:v2 app:v2
-check not is "$uids" "$(uids db)"
+assert images_are db app:v2 app:v2
+assert not is "$uids" "$(uids db)"

@@ -14,15 +14,15 @@ delete pod alone-0
 Then the pod without a PDB serves and runs its hook, with a warning
 wait_until steps_were alone delete:0 afterUpdate:0
 wait_until settled alone
-check event_says 'EvictionsNotHeld: .*alone-0.*does not exist'
+assert event_says 'EvictionsNotHeld: .*alone-0.*does not exist'
 And the failing hook releases the PDB after three times its timeout, with a warning
 wait_until 120 reports db Stalled HookFailed
 wait_until 120 allows db 1
 wait_until event_says 'EvictionsNotHeld: Drains no longer wait for db-0|db-0: release its .*, although its afterUpdate'
-check pod_ready db-0
+assert pod_ready db-0
 And the field is invalid without a PDB
-check reports invalid Stalled InvalidSpec
-check message_says invalid 'afterReplacement needs a PodDisruptionBudget'
+assert reports invalid Stalled InvalidSpec
+assert message_says invalid 'afterReplacement needs a PodDisruptionBudget'
 When a new template arrives, and then a hook that passes
 from_now
 set_image db app:v2
@@ -30,4 +30,4 @@ wait_until images_are db app:v2 app:v1 app:v1
 edit db 'hooks.afterUpdate.template.spec.containers.0.image=hook:done'
 Then the member that had not caught up was updated first, and the rollout completes
 wait_until 180 completed db
-check first_with_is app:v2 db-0
+assert first_with_is app:v2 db-0

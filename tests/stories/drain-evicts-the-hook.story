@@ -16,7 +16,7 @@ wait_until settled db
 wait_until evict db-1
 When three attempts are evicted
 wait_until 360 evict_until_stalled
-check status_is db 'hooks[0].attempt' 3
+assert status_is db 'hooks[0].attempt' 3
 Then the next member cannot be evicted
 stays 10 eviction_is_refused db-0
 When the hook passes

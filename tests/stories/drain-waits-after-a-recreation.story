@@ -12,13 +12,13 @@ from_now
 set_image db app:v2
 wait_until message_says db 'afterUpdate hook for db-2 is running'
 Then evictions wait for the updated pod
-check hook_variables_were NEOSET_CAUSE update
+assert hook_variables_were NEOSET_CAUSE update
 stays 5 eviction_is_refused db-0
 When all pods are lost
 for pod in db-0 db-1 db-2; do delete pod "$pod"; done
 Then all serve again, and each is held
 wait_until 120 hooks_are db afterUpdate:0:Running afterUpdate:1:Running afterUpdate:2:Running
-check ready_are db 3
+assert ready_are db 3
 wait_until reserved_are db db-0 db-1 db-2
 When the hooks succeed
 wait_until hook_pods_are 3

@@ -8,23 +8,23 @@ pdb db 2 db
 wait_until settled db
 wait_until allows db 1
 Then no hook ran for their first start
-check hook_pods_are 0
+assert hook_pods_are 0
 When a pod is evicted
 from_now
-check evict db-1
+assert evict db-1
 Then its replacement serves, and the hook runs for it
-until_held() { check eviction_is_refused db-0 && hooks_are db afterUpdate:1:Running && pod_ready db-1 && hook_pods_are 1; }
+until_held() { assert eviction_is_refused db-0 && hooks_are db afterUpdate:1:Running && pod_ready db-1 && hook_pods_are 1; }
 wait_until until_held
-check hook_variables_were NEOSET_CAUSE replacement
-check status_is db availableReplicas 2
+assert hook_variables_were NEOSET_CAUSE replacement
+assert status_is db availableReplicas 2
 And evictions are refused for longer than an entry in the PDB lasts
 for _ in $(seq 13); do
     pause_for 10
-    check eviction_is_refused db-0
+    assert eviction_is_refused db-0
 done
-check eviction_is_refused db-1
-check why_says db 'drains wait'
-check matches '"repair"' "$("$build/neoset-audit" show -o json --journal "$journal" "$("$build/neoset-audit" export waits -o jsonl --journal "$journal" |
+assert eviction_is_refused db-1
+assert why_says db 'drains wait'
+assert matches '"repair"' "$("$build/neoset-audit" show -o json --journal "$journal" "$("$build/neoset-audit" export waits -o jsonl --journal "$journal" |
     gojq -r 'select(.for == "hook").operation')" | gojq .operation.kind)"
 When the replacement is deleted too
 first=$(hook_pods)
@@ -44,4 +44,4 @@ from_now
 scale db 4
 wait_until settled db 4
 Then no hook runs
-check steps_were db
+assert steps_were db

@@ -22,7 +22,7 @@ wait_until allows db 1
 When a pod is evicted, and a quota has no room for its hook
 create quota '{"metadata":{"name":"q"},"spec":{"hard":{"pods":"3"}}}'
 wait_until object_is quota q .status.used.pods 3
-check evict db-0
+assert evict db-0
 wait_until message_says db 'exceeded quota'
 wait_until pod_ready db-0
 Then evictions wait for longer than three quick attempts

@@ -10,8 +10,8 @@ set_image db app:crash
 Then only the canary ever has it
 wait_until 60 pod_waits_with db-2 CrashLoopBackOff
 stays 3 status_is db doneOrdinals '[]'
-check images_are db app:v1 app:v1 app:crash
-check always_ready db 2
+assert images_are db app:v1 app:v1 app:crash
+assert always_ready db 2
 When the image becomes a good one
 set_image db app:v2
 Then it completes

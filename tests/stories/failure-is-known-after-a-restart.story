@@ -10,7 +10,7 @@ kill_controller
 start_controller
 Then the set is Failed all the time
 stays 20 phase_is db Failed
-check neosetctl_ends_with 3 status db
+assert neosetctl_ends_with 3 status db
 When the old image comes back
 set_image db app:v1
 Then it has not failed any more

@@ -7,8 +7,8 @@ Given a new set with a partition, and a field that no pod has
 neoset db partition=2 'template.spec.containers.0.volumeMount=[{"name":"data","mountPath":"/data"}]'
 Then it is Failed, names the field, and has no pod
 wait_until phase_is db Failed
-check message_says db 'unknown field .*volumeMount'
-check pods_are db ""
+assert message_says db 'unknown field .*volumeMount'
+assert pods_are db ""
 When the template is mended
 edit db -template.spec.containers.0.volumeMount image=app:v2
 Then the partition is named
@@ -17,4 +17,4 @@ When that is lowered
 edit db partition=0
 Then all its pods come up
 wait_until settled db 3
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2

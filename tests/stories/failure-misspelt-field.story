@@ -9,14 +9,14 @@ When the template gets a field that no pod has
 edit db 'template.spec.containers.0.readynessProbe={"exec":{"command":["true"]}}'
 Then the set is Failed, and names it
 wait_until phase_is db Failed
-check message_says db 'unknown field .*readynessProbe'
+assert message_says db 'unknown field .*readynessProbe'
 When a port is written as a text instead
 edit db -template.spec.containers.0.readynessProbe 'template.spec.containers.0.ports=[{"containerPort":"3306"}]'
 Then that is named, and no pod was touched
 wait_until message_says db 'wrong type.*containerPort'
-check uids_are db "$uids"
+assert uids_are db "$uids"
 When it is taken back
 edit db -template.spec.containers.0.ports
 Then all is as it was
 wait_until completed db
-check uids_are db "$uids"
+assert uids_are db "$uids"

@@ -8,14 +8,14 @@ first=$(uids db)
 # No deadline is held to be over within a minute of the first sight of a pod.
 Then it is Failed, and says which pod and why
 wait_until 120 phase_is db Failed
-check message_says db 'db-0 did not become ready'
-check condition_is db Stalled True
-check neosetctl_ends_with 3 status db -w
+assert message_says db 'db-0 did not become ready'
+assert condition_is db Stalled True
+assert neosetctl_ends_with 3 status db -w
 And its pod is left alone
 stays 30 phase_is db Failed
-check uids_are db "$first"
+assert uids_are db "$first"
 When the image becomes a good one
 set_image db app:v2
 Then the set comes up
 wait_until 120 settled db 3
-check condition_is db Stalled False
+assert condition_is db Stalled False

@@ -11,13 +11,13 @@ When the template gets a label that no object may have
 edit db image=app:v2 "label.bad key=x"
 Then the set is Failed, in the words of the server
 wait_until phase_is db Failed
-check message_says db "rejected.*metadata.labels"
+assert message_says db "rejected.*metadata.labels"
 When a pod is lost
 delete pod db-0 now
 Then it comes back as it was
 wait_until pod_is db-0 ".metadata.uid != \"$old\" and .status.phase == \"Running\"" true
 wait_until pod_ready db-0
-check images_are db app:v1 app:v1 app:v1
+assert images_are db app:v1 app:v1 app:v1
 When the label is taken away
 edit db "-label.bad key"
 Then it completes

@@ -10,12 +10,12 @@ edit db image=app:v2 template.spec.dnsPolicy=Nonsense
 wait_until message_says db 'dnsPolicy|Nonsense'
 Then the set is Failed, and no pod is touched
 wait_until phase_is db Failed
-check condition_is db Progressing False
+assert condition_is db Progressing False
 stays 3 images_are db app:v1 app:v1 app:v1
-check always_ready db 3
-check uids_are db "$uids"
+assert always_ready db 3
+assert uids_are db "$uids"
 When the template is a good one
 edit db image=app:v2 template.spec.dnsPolicy=ClusterFirst
 Then it completes, in place
 wait_until completed db
-check uids_are db "$uids"
+assert uids_are db "$uids"

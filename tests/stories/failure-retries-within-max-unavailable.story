@@ -16,7 +16,7 @@ from_now
 edit db maxUnavailable=1
 Then one is recreated, and the other only once the first is available
 wait_until 300 completed db
-check steps_match db '^delete:. delete:.$'
-check is 1 "$(pod_events | gojq -n '[foreach (inputs.object | select(.metadata.name != "db-2")) as $pod ({};
+assert steps_match db '^delete:. delete:.$'
+assert is 1 "$(pod_events | gojq -n '[foreach (inputs.object | select(.metadata.name != "db-2")) as $pod ({};
     if $pod.metadata.deletionTimestamp then .[$pod.metadata.name] = true
     elif any($pod.status.conditions[]?; .type == "Ready" and .status == "True") then del(.[$pod.metadata.name]) else . end; length)] | max')"

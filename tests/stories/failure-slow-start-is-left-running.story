@@ -12,7 +12,7 @@ for set in db re; do wait_until 200 message_says "$set" 'not recreated while it 
 before="$(uids db) $(uids re)"
 Then both have failed, and keep their pods past the first retry
 stays 15 phase_is db Failed
-check phase_is re Failed
-check is "$before" "$(uids db) $(uids re)"
+assert phase_is re Failed
+assert is "$before" "$(uids db) $(uids re)"
 And the advice begins with the log, and warns of the undo
-check why_says db 'Next: kubectl logs -c app db-0 .*readinessTimeoutSeconds.*undo.*upgraded data'
+assert why_says db 'Next: kubectl logs -c app db-0 .*readinessTimeoutSeconds.*undo.*upgraded data'

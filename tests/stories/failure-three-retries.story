@@ -11,16 +11,16 @@ When the image is one that cannot be pulled
 set_image db app:none
 wait_until 120 phase_is db Failed
 Then the message names the pod
-check message_says db db-2
-check condition_is db Stalled True
+assert message_says db db-2
+assert condition_is db Stalled True
 And the pod is made anew three times, no more
 wait_until 600 message_says db 'after 3 recreations'
 stays 5 phase_is db Failed
-check lived db-2 "^4$"
-check is "$others" "$(uids db | cut -d ' ' -f 1,2)"
-check always_ready db 2
+assert lived db-2 "^4$"
+assert is "$others" "$(uids db | cut -d ' ' -f 1,2)"
+assert always_ready db 2
 When the image becomes a good one
 set_image db app:v2
 Then it completes, and is not called stalled any more
 wait_until 120 completed db
-check condition_is db Stalled False
+assert condition_is db Stalled False

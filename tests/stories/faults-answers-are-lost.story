@@ -10,5 +10,5 @@ When the image changes, while answers are lost and late
 set_image db app:v2
 wait_until completed db
 Then the pods are the same, each restarted once
-check uids_are db "$uids"
-check restarts_are db 1 1 1
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1

@@ -10,5 +10,5 @@ When the image changes
 set_image db app:v2
 wait_until completed db
 Then each container restarted once, and nothing failed
-check restarts_are db 1 1 1
-check is "" "$(set_events db | gojq -r 'select(.object.status.phase == "Failed") | .object.status.message' | head -n 1)"
+assert restarts_are db 1 1 1
+assert is "" "$(set_events db | gojq -r 'select(.object.status.phase == "Failed") | .object.status.message' | head -n 1)"

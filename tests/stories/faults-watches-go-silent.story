@@ -10,4 +10,4 @@ When the image changes, while watches break
 set_image db app:v2
 Then it completes
 wait_until completed db
-check restarts_are db 1 1 1
+assert restarts_are db 1 1 1

@@ -10,7 +10,7 @@ set_image db app:v2
 wait_until revisions_are db 2
 Then no pod moves, and the reason is said
 stays 3 images_are db app:v1 app:v1 app:v1
-check status_is db currentRevisionName "$first"
-check not status_is db updateRevisionName "$first"
-check message_says db 'partition 3'
-check status_is db expectedUpdatedReplicas 0
+assert status_is db currentRevisionName "$first"
+assert not status_is db updateRevisionName "$first"
+assert message_says db 'partition 3'
+assert status_is db expectedUpdatedReplicas 0

@@ -16,12 +16,12 @@ wait_until terminating pod db-0
 pause_for 3
 
 Then nothing is complete while it lingers
-check status_is db currentRevisionName "$stable"
+assert status_is db currentRevisionName "$stable"
 
 When it is let go
 patch pod db-0 '{"metadata":{"finalizers":null}}'
 Then it comes back on the old image, and the others run the new one
 wait_until ready_are db 3
 wait_until images_are db app:v1 app:v2 app:v2
-check status_is db currentRevisionName "$stable"
-check never_ran db-0 app:v2
+assert status_is db currentRevisionName "$stable"
+assert never_ran db-0 app:v2

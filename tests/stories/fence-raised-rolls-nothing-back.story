@@ -17,11 +17,11 @@ start_controller
 
 Then no pod changes, and the status says so
 stays 3 images_are db app:v1 app:v2 app:v2 app:v2
-check uids_are db "$uids"
-check restarts_are db 0 1 1 1
+assert uids_are db "$uids"
+assert restarts_are db 0 1 1 1
 
 When the fence goes
 edit db partition=0
 Then the last one follows
 wait_until completed db
-check uids_are db "$uids"
+assert uids_are db "$uids"

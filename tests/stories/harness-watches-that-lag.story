@@ -15,4 +15,4 @@ set_image db app:v4
 wait_until completed db
 (sleep 0.3 && kill -CONT "${watchers[@]}") &
 Then the check sees the last update only
-check images_were db-0 app:v3 app:v4
+assert images_were db-0 app:v3 app:v4

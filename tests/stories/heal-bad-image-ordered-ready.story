@@ -19,6 +19,6 @@ set_image db app:v2
 
 Then all pods come to it without a hand
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2
-check is "$others" "$(uids db | cut -d ' ' -f 1,2)"
-check always_ready db 2
+assert images_are db app:v2 app:v2 app:v2
+assert is "$others" "$(uids db | cut -d ' ' -f 1,2)"
+assert always_ready db 2

@@ -17,5 +17,5 @@ When the image becomes a good one
 set_image db app:v2
 Then all pods come to it
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2 app:v2
-check always_ready db 2
+assert images_are db app:v2 app:v2 app:v2 app:v2
+assert always_ready db 2

@@ -16,6 +16,6 @@ edit db image=app:v2 behaviour=ok,ok
 
 Then the broken pod is the first that moves
 wait_until completed db
-check first_with_is app:v2 db-0
-check images_are db app:v2 app:v2 app:v2
-check always_ready db 1
+assert first_with_is app:v2 db-0
+assert images_are db app:v2 app:v2 app:v2
+assert always_ready db 1

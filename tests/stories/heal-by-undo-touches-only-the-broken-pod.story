@@ -14,7 +14,7 @@ neosetctl undo db
 
 Then the pod is healed, the revision is the old one, and the others were not written
 wait_until completed db
-check images_are db app:v1 app:v1 app:v1
-check status_is db updateRevisionName "$first"
-check status_is db currentRevisionName "$first"
-check is "$others" "$(list pod '[.[] | select(.metadata.name != "db-2") | .metadata.resourceVersion] | join(" ")')"
+assert images_are db app:v1 app:v1 app:v1
+assert status_is db updateRevisionName "$first"
+assert status_is db currentRevisionName "$first"
+assert is "$others" "$(list pod '[.[] | select(.metadata.name != "db-2") | .metadata.resourceVersion] | join(" ")')"

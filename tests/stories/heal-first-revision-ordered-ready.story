@@ -4,11 +4,11 @@
 Given a set of three whose first image cannot be pulled
 neoset db image=app:none podManagementPolicy=OrderedReady
 wait_until pod_waits_with db-0 'ErrImagePull|ImagePullBackOff'
-check pods_are db "0"
+assert pods_are db "0"
 
 When the image becomes a good one
 set_image db app:v2
 
 Then the set comes up
 wait_until settled db 3
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2

@@ -12,4 +12,4 @@ set_image db app:v2
 
 Then all three recover
 wait_until settled db 3
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2

@@ -20,4 +20,4 @@ And the other two wait until a time that the status names
 wait_until message_says hooked 'still not Ready at [0-9T:-]*Z, .* without beforeUpdate'
 wait_until message_says led 'still not Ready at [0-9T:-]*Z'
 stays 3 images_are led app:v1 app:v1 app:v1
-check images_are hooked app:v1 app:v1 app:v1
+assert images_are hooked app:v1 app:v1 app:v1

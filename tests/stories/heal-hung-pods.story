@@ -20,8 +20,8 @@ for set in undone led; do set_image "$set" app:v1; done
 set_image fixed app:v3
 Then the rollback reaches a pod within seconds, and the others wait for 30 s
 wait_until 15 images_are undone app:v2 app:v1
-check images_are led app:v2 app:v2
-check images_are fixed app:v2 app:v2
+assert images_are led app:v2 app:v2
+assert images_are fixed app:v2 app:v2
 wait_until 45 images_are led app:v1 app:v2
 wait_until 45 images_are fixed app:v2 app:v3
 When the first fixed pod ends the outage

@@ -29,4 +29,4 @@ for pod in {slow,bad,older}-0; do failed_mount "$pod" configmap conf-1; done
 Then it is recreated on the release that has not failed
 wait_until 70 terminating pod slow-0
 stays 15 not terminating pod bad-0
-check not terminating pod older-0
+assert not terminating pod older-0

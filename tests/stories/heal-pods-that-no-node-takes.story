@@ -12,4 +12,4 @@ edit db behaviour=ok image=app:v2
 
 Then all come up
 wait_until settled db 3
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2

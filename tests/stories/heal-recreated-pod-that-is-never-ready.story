@@ -10,5 +10,5 @@ When the change is undone
 neosetctl undo db
 Then the pod is replaced long before its deadline
 wait_until completed db
-check images_are db app:v1 app:v1
-check lived db-0 '^1$'
+assert images_are db app:v1 app:v1
+assert lived db-0 '^1$'

@@ -15,8 +15,8 @@ set_image db app:v1
 Then that pod is recreated, and serves again
 wait_until 120 lived db-1 2
 wait_until 120 settled db
-check event_says '(Recreating db-1: |db-1: recreate it \()container app exited again after the rollback'
-check pod_is db-0 .metadata.uid "$other"
+assert event_says '(Recreating db-1: |db-1: recreate it \()container app exited again after the rollback'
+assert pod_is db-0 .metadata.uid "$other"
 
 When a pod that is rolled back stays not ready
 from_now

@@ -14,4 +14,4 @@ edit db image=app:v2 behaviour=ok,ok
 
 Then it reaches every pod, though nothing was available
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2

@@ -15,12 +15,12 @@ scale db 1
 Then the hook stops
 wait_until steps_were db delete:2
 wait_until hook_pods_are 0
-check hooks_are db
+assert hooks_are db
 When the scale-down is taken back
 scale db 2
 Then the hook runs again, and the pod is not available before it has succeeded
 wait_until hooks_are db afterUpdate:1:Running
-check status_is db availableReplicas 1
+assert status_is db availableReplicas 1
 edit db "$(hook afterUpdate "done" 20)"
 patch pod db-2 '{"metadata":{"finalizers":null}}'
 wait_until status_is db availableReplicas 2

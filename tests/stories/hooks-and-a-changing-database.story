@@ -31,7 +31,7 @@ When the hook no longer holds the pod
 patch neoset slow '{"spec":{"hooks":null}}'
 Then the update waits for the PDB
 wait_until reports slow Reconciling DisruptionBudget
-check steps_were slow beforeUpdate:1
+assert steps_were slow beforeUpdate:1
 
 Given a canary that fails
 neoset ring replicas=3 "$(hook beforeScaleDown crash)"
@@ -44,4 +44,4 @@ edit ring replicas=2
 wait_until hooks_are ring beforeScaleDown:2:Failed
 pause_for 5
 Then it still counts as unavailable
-check steps_were ring update:2 beforeScaleDown:2
+assert steps_were ring update:2 beforeScaleDown:2

@@ -12,8 +12,8 @@ When the scale-down is taken back
 scale db 3
 Then the advice is to remove the hook, and not to fix it
 wait_until message_says db 'db-2 is a desired replica again.*remove spec.hooks.beforeScaleDown'
-check not message_says db 'fix the cause'
-[[ $SERVER_HAS != *clock* ]] || check why_says db 'kubectl patch neo/db .*"beforeScaleDown":null'
+assert not message_says db 'fix the cause'
+[[ $SERVER_HAS != *clock* ]] || assert why_says db 'kubectl patch neo/db .*"beforeScaleDown":null'
 When that advice is followed, with a hook that works
 patch neoset db '{"spec":{"hooks":{"beforeScaleDown":null}}}'
 wait_until message_says db 'all 3 pods run'
@@ -21,7 +21,7 @@ from_now
 edit db "$(hook beforeScaleDown "done")"
 Then the pod stays
 stays 5 steps_were db
-check uids_are db "$before"
+assert uids_are db "$before"
 
 When a scale-down by two is taken back after the hook has failed for the second pod
 scale db 2
@@ -35,5 +35,5 @@ from_now
 edit db "$(hook beforeScaleDown "done")" image=app:v2
 Then the retry waits neither for its own pod, nor for the missing one above it, nor for the canary
 wait_until 180 completed db
-check steps_match db '^beforeScaleDown:1 delete:1 '
-check images_are db app:v2 app:v2 app:v2
+assert steps_match db '^beforeScaleDown:1 delete:1 '
+assert images_are db app:v2 app:v2 app:v2

@@ -39,4 +39,4 @@ behave one-1 ''
 Then both hooks run
 wait_until 180 settled one
 wait_until 120 pods_are one 0
-check steps_match one '^beforeScaleDown:0 delete:0 .*beforeScaleDown:1 delete:1$'
+assert steps_match one '^beforeScaleDown:0 delete:0 .*beforeScaleDown:1 delete:1$'

@@ -10,14 +10,14 @@ When the rollout is paused during the first hook
 from_now
 set_image db app:v2
 wait_until hook_pods_are 1
-check eviction_is_refused db-0
+assert eviction_is_refused db-0
 edit db pause=true
 Then the hook finishes, and the pod keeps serving
 wait_until allows db 1
 pause_for 10
-check steps_match db '^beforeUpdate:2( afterUpdate:2)?$'
-check is Succeeded "$(pod_events | gojq -rs 'map(.object | select(.spec.containers[0].image | contains("slow"))) | last.status.phase')"
-check always_ready db 3
+assert steps_match db '^beforeUpdate:2( afterUpdate:2)?$'
+assert is Succeeded "$(pod_events | gojq -rs 'map(.object | select(.spec.containers[0].image | contains("slow"))) | last.status.phase')"
+assert always_ready db 3
 When it is resumed
 edit db pause=false
 Then it completes
@@ -33,4 +33,4 @@ wait_until steps_were db beforeUpdate:2 afterUpdate:2
 wait_until completed db
 wait_until hook_pods_are 0
 wait_until allows db 1
-check always_ready db 3
+assert always_ready db 3

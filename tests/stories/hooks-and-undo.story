@@ -10,13 +10,13 @@ from_now
 set_image db app:v2
 Then only the canary is updated
 wait_until steps_were db beforeUpdate:2 update:2 afterUpdate:2 afterUpdate:2
-check status_is db availableReplicas 2
+assert status_is db availableReplicas 2
 When the change is undone, and the hook passes on the old image
 edit db image=app:v1 "$(hook afterUpdate done)"
 Then the canary goes back
 wait_until 120 completed db
-check images_are db app:v1 app:v1 app:v1
-check always_ready db 2
+assert images_are db app:v1 app:v1 app:v1
+assert always_ready db 2
 
 When the next canary never gets ready
 set_image db app:none
@@ -27,5 +27,5 @@ from_now
 edit db image=app:v1 "$(hook beforeUpdate crash)"
 Then undo reaches the canary all the same
 wait_until completed db
-check steps_were db update:2 afterUpdate:2
+assert steps_were db update:2 afterUpdate:2
 wait_until allows db 1

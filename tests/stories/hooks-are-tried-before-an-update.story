@@ -11,13 +11,13 @@ from_now
 set_image db app:v2
 Then the status quotes the rejection, and no pod is touched
 wait_until reports db Stalled Refused
-check message_says db 'would reject the pod of the afterUpdate hook: .*exceeded quota'
+assert message_says db 'would reject the pod of the afterUpdate hook: .*exceeded quota'
 stays 20 steps_were db
 When the quota is raised
 patch quota q '{"spec":{"hard":{"pods":"4"}}}'
 Then the rollout completes
 wait_until 120 completed db
-check steps_were db update:1 afterUpdate:1 update:0 afterUpdate:0
+assert steps_were db update:1 afterUpdate:1 update:0 afterUpdate:0
 
 When the quota is full again, and only the primary has a hook
 promote db-0

@@ -18,14 +18,14 @@ wait_until lived db-3 2
 wait_until lived db-2 2
 wait_until pod_ready db-3
 wait_until pod_ready db-2
-check list_is claim 'map(select(.metadata.deletionTimestamp == null).metadata.uid)' "$claims"
+assert list_is claim 'map(select(.metadata.deletionTimestamp == null).metadata.uid)' "$claims"
 When the hook is fixed
 promote db-2
 edit db "$(hook beforeScaleDown switchover 15)"
 Then the pods leave in turn, and the role moves
 wait_until 120 pods_are db "0 1"
-check steps_match db ' beforeScaleDown:3 delete:3 beforeScaleDown:2 delete:2$'
-check primary_is db-0
+assert steps_match db ' beforeScaleDown:3 delete:3 beforeScaleDown:2 delete:2$'
+assert primary_is db-0
 wait_until claims_are data-db-0 data-db-1
 
 When a scale-down is called off during its hook
@@ -38,11 +38,11 @@ scale db 4
 Then that removal finishes, the pod is created again, and the other pod stays
 wait_until lived db-3 2
 wait_until settled db
-check steps_were db beforeScaleDown:3 delete:3
+assert steps_were db beforeScaleDown:3 delete:3
 
 When the NeoSet is scaled to zero
 from_now
 scale db 0
 Then no hook runs
 wait_until pods_are db ""
-check steps_match db '^(delete:. ?){4}$'
+assert steps_match db '^(delete:. ?){4}$'

@@ -17,4 +17,4 @@ start_controller
 Then one hook pod runs, and the pod is updated
 wait_until images_are db app:v1 app:v2
 wait_until reports db Ready PartitionReached
-check steps_were db beforeUpdate:1 update:1
+assert steps_were db beforeUpdate:1 update:1

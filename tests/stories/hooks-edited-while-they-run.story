@@ -6,7 +6,7 @@ neoset db replicas=1 "$(hook beforeUpdate hang)"
 wait_until settled db
 set_image db app:v2
 wait_until message_says db 'is running in pod'
-check not message_says db 'old hook'
+assert not message_says db 'old hook'
 When it is corrected
 edit db "$(hook beforeUpdate done)"
 Then why says that the old hook still runs

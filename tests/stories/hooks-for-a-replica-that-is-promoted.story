@@ -18,4 +18,4 @@ promote db-0
 Then that pod returns to service, and gets the hook
 wait_until pod_ready db-0
 wait_until 120 completed db
-check steps_were db update:1 beforeUpdate:0 update:0
+assert steps_were db update:1 beforeUpdate:0 update:0

@@ -12,8 +12,8 @@ for set in db last; do set_image "$set" app:v2; done
 Then no pod goes down, and the status names the hook
 wait_until message_says db 'hook:none \(of spec.hooks.afterUpdate\).*last error'
 wait_until message_says last 'hook:none \(of spec.hooks.beforeUpdate\).*last error'
-check always_ready db 1
-check always_ready last 2
+assert always_ready db 1
+assert always_ready last 2
 When the tags are corrected
 edit db "$(hook afterUpdate done)"
 edit last hooks.beforeUpdate.template.spec.containers.0.image=hook:done

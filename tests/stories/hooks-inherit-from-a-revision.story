@@ -11,7 +11,7 @@ from_now
 set_image db app:v1
 wait_until 120 completed db
 Then no hook runs the abandoned image
-check hook_images_were app:v1 app:v1
+assert hook_images_were app:v1 app:v1
 When a pod that a partition holds back is scaled away
 from_now
 edit db image=app:v3 partition=3
@@ -19,7 +19,7 @@ wait_until reports db Ready PartitionReached
 scale db 2
 wait_until pods_are db '0 1'
 Then its hook has its own image
-check hook_images_were app:v1
+assert hook_images_were app:v1
 When a hook names no container, and a pod is lost
 edit db partition=0 hooks.afterUpdate.fromContainer=typo
 wait_until reports db Stalled InvalidSpec
@@ -28,5 +28,5 @@ delete pod db-0
 Then that pod returns, and no other is updated
 wait_until lived db-0 2
 wait_until pod_ready db-0
-check message_says db 'afterUpdate.fromContainer is "typo"'
-check images_are db app:v1 app:v1
+assert message_says db 'afterUpdate.fromContainer is "typo"'
+assert images_are db app:v1 app:v1

@@ -14,9 +14,9 @@ from_now
 set_image db app:v2
 wait_until 120 completed db
 Then only the primary got beforeUpdate
-check steps_were db update:1 afterUpdate:1 update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2
-check primary_is db-0
-check always_ready db 2
+assert steps_were db update:1 afterUpdate:1 update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2
+assert primary_is db-0
+assert always_ready db 2
 
 When the hook of the primary fails, and a person moves the role
 from_now
@@ -26,7 +26,7 @@ wait_until 120 before_update_failed
 promote db-1
 pause_for 3
 Then the hook that began must still succeed
-check is app:v2 "$(get pod db-0 '.spec.containers[0].image')"
+assert is app:v2 "$(get pod db-0 '.spec.containers[0].image')"
 edit db "$(hook beforeUpdate done)" hooks.beforeUpdate.primaryOnly=true
 wait_until 120 completed db
 

@@ -11,12 +11,12 @@ When it then always exits with 75
 edit db 'hooks.beforeUpdate.command=["hook:postpone"]'
 Then only the first pod gets an afterUpdate, and the last pod is not postponed
 wait_until 120 message_says db 'beforeUpdate hook for db-0 failed.*code 75 to postpone the pod, although NEOSET_MAY_POSTPONE was false'
-check steps_match db '^(beforeUpdate:2 ){2,}afterUpdate:2 beforeUpdate:1( beforeUpdate:0)+$'
-check status_is db postponedOrdinals '[1,2]'
-check always_ready db 3
+assert steps_match db '^(beforeUpdate:2 ){2,}afterUpdate:2 beforeUpdate:1( beforeUpdate:0)+$'
+assert status_is db postponedOrdinals '[1,2]'
+assert always_ready db 3
 When the hook passes, and two pods may be down
 from_now
 edit db 'hooks.beforeUpdate.command=["hook:done"]' maxUnavailable=2
 Then the postponed pods follow one at a time
 wait_until 180 completed db
-check steps_match db 'update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2 beforeUpdate:1 update:1 afterUpdate:1$'
+assert steps_match db 'update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2 beforeUpdate:1 update:1 afterUpdate:1$'

@@ -11,11 +11,11 @@ promote db-2
 from_now
 edit db image=app:v1 pause=true 'hooks.beforeUpdate.command=["hook:crash"]'
 wait_until phase_is db Paused
-check matches 'is in a rollout' "$(neosetctl run-hook db beforeUpdate db-2 --yes 2>&1)"
+assert matches 'is in a rollout' "$(neosetctl run-hook db beforeUpdate db-2 --yes 2>&1)"
 edit db pause=false
 wait_until hooks_are db beforeUpdate:2:Failed
 When its next attempt postpones that pod
 edit db 'hooks.beforeUpdate.command=["hook:switchover"]'
 Then the other pod is rolled back first
 wait_until 180 completed db
-check steps_match db '^(beforeUpdate:2 ){2,}beforeUpdate:1 update:1 afterUpdate:1 beforeUpdate:2 update:2 afterUpdate:2$'
+assert steps_match db '^(beforeUpdate:2 ){2,}beforeUpdate:1 update:1 afterUpdate:1 beforeUpdate:2 update:2 afterUpdate:2$'

@@ -13,17 +13,17 @@ set_image db app:v2
 pause_for 28
 Then the status quotes the rejection
 wait_until 300 reports db Stalled HookFailed
-check message_says db 'exceeded quota'
+assert message_says db 'exceeded quota'
 When the hook gets labels that match the selector
 edit db 'hooks.beforeUpdate.template.metadata={"labels":{"app":"db"}}'
 wait_until reports db Stalled InvalidSpec
 patch quota q '{"spec":{"hard":{"pods":"4"}}}'
 Then the spec is invalid
-check message_says db 'beforeUpdate.*selector'
-check steps_were db
-check always_ready db 2
+assert message_says db 'beforeUpdate.*selector'
+assert steps_were db
+assert always_ready db 2
 When the labels are removed
 edit db -hooks.beforeUpdate.template.metadata
 Then the rollout completes
 wait_until 120 completed db
-check steps_were db beforeUpdate:1 update:1 beforeUpdate:0 update:0
+assert steps_were db beforeUpdate:1 update:1 beforeUpdate:0 update:0

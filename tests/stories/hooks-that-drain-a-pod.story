@@ -10,10 +10,10 @@ wait_until hooks_are db beforeUpdate:1:Running
 When its pod is no longer Ready
 behave db-1 never-ready
 wait_until pod_ready db-1 False
-check images_are db app:v1 app:v1
+assert images_are db app:v1 app:v1
 Then the pod is updated once the hook has succeeded
 wait_until 60 images_are db app:v1 app:v2
-check steps_were db beforeUpdate:1 update:1
+assert steps_were db beforeUpdate:1 update:1
 
 Given a beforeUpdate that hangs
 neoset ring replicas=2 timeout=5 "$(hook beforeUpdate hang)"
@@ -26,9 +26,9 @@ behave ring-1 never-ready
 wait_until pod_ready ring-1 False
 Then the hook goes on
 stays 10 images_are ring app:v1 app:v1
-check hooks_are ring beforeUpdate:1:Running
+assert hooks_are ring beforeUpdate:1:Running
 When the hook times out
 edit ring hooks.beforeUpdate.timeoutSeconds=10
 Then the pod is updated like any failing pod
 wait_until images_are ring app:v1 app:v2
-check steps_were ring beforeUpdate:1 update:1
+assert steps_were ring beforeUpdate:1 update:1

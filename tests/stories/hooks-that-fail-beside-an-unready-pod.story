@@ -10,7 +10,7 @@ When another pod turns unready
 behave db-0 never-ready
 Then the status names that pod, and when it is updated first
 wait_until message_says db 'waiting for db-0 to be available.*If db-0 is still not Ready at'
-check not message_says db 'remove spec.hooks'
+assert not message_says db 'remove spec.hooks'
 
 When it recovers, the hook keeps failing, and the pod turns unready again
 behave db-0 ''

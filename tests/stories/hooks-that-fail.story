@@ -15,29 +15,29 @@ for set in exits hangs unpullable idle; do set_image "$set" app:v2; done
 pause_for 28
 Then the third failure is reported, with its cause
 wait_until reports exits Stalled HookFailed
-check phase_is exits Failed
-check message_says exits 'beforeUpdate.*exit.* 3'
-check steps_were exits beforeUpdate:1 beforeUpdate:1 beforeUpdate:1
+assert phase_is exits Failed
+assert message_says exits 'beforeUpdate.*exit.* 3'
+assert steps_were exits beforeUpdate:1 beforeUpdate:1 beforeUpdate:1
 And why names the pod that has the logs
 has_one_hook_pod() {
     failed_pod=$(list pod 'map(.metadata.name | select(startswith("exits-hook-"))) | join(" ")')
     matches '^[^ ]+$' "$failed_pod"
 }
 wait_until has_one_hook_pod
-check pod_is "$failed_pod" '.status.containerStatuses[0].state.terminated.message' 'simulated log output'
-check why_says exits "kubectl .*logs .*$failed_pod"
+assert pod_is "$failed_pod" '.status.containerStatuses[0].state.terminated.message' 'simulated log output'
+assert why_says exits "kubectl .*logs .*$failed_pod"
 wait_until reports hangs Stalled HookFailed
-check message_says hangs 'within 5 s.*spec.hooks.beforeUpdate'
+assert message_says hangs 'within 5 s.*spec.hooks.beforeUpdate'
 wait_until reports unpullable Stalled HookFailed
-check message_says unpullable 'hook:none|ErrImagePull|ImagePullBackOff'
+assert message_says unpullable 'hook:none|ErrImagePull|ImagePullBackOff'
 And a hook that leaves the role where it is runs again
 wait_until steps_were idle beforeUpdate:1 update:1 beforeUpdate:0 beforeUpdate:0
-check pod_ready idle-0
-check always_ready exits 2
-check always_ready hangs 1
-check always_ready unpullable 1
+assert pod_ready idle-0
+assert always_ready exits 2
+assert always_ready hangs 1
+assert always_ready unpullable 1
 And the output is nowhere
-check not matches 'simulated log output' "$(set_events exits; list event; "$build/neoset-audit" export -o jsonl --journal "$journal")"
+assert not matches 'simulated log output' "$(set_events exits; list event; "$build/neoset-audit" export -o jsonl --journal "$journal")"
 
 When the hooks are fixed or removed
 edit exits "$(hook beforeUpdate done)"

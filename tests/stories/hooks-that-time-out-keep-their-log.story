@@ -13,7 +13,7 @@ Then its pod is stopped and kept, also during the next attempt
 wait_until pod_is "$first" .status.reason DeadlineExceeded
 wait_until message_says db "kubectl logs $first"
 wait_until hook_pods_are 2
-check pod_is "$first" .metadata.deletionTimestamp null
+assert pod_is "$first" .metadata.deletionTimestamp null
 When the hook is corrected
 edit db "$(hook beforeUpdate done 10)"
 Then no hook pod remains

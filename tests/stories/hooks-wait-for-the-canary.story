@@ -19,9 +19,9 @@ from_now
 set_image db app:v2
 wait_until 120 completed db
 Then the hook and the next pod wait for the whole 10 s
-check is_at_least 10 hook
-check is_at_least 10 next-pod
-check steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
+assert is_at_least 10 hook
+assert is_at_least 10 next-pod
+assert steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
 
 When the hook succeeds while the canary is not Ready
 from_now
@@ -35,7 +35,7 @@ edit db "$(hook afterUpdate done)"
 behave db-2 ''
 Then it does not run again
 wait_until 300 completed db
-check steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
+assert steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
 
 When the next release comes with a longer minReadySeconds
 edit db minReadySeconds=11
@@ -44,4 +44,4 @@ from_now
 set_image db app:v1
 wait_until 180 completed db
 Then the hook waits for all of it
-check is_at_least 11 hook
+assert is_at_least 11 hook

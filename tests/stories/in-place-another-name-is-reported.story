@@ -11,5 +11,5 @@ set_image db app:v2
 
 Then it completes, though no pod reports app:v2
 wait_until completed db
-check restarts_are db 1 1 1
-check not is app:v2 "$(get pod db-0 '.status.containerStatuses[0].image')"
+assert restarts_are db 1 1 1
+assert not is app:v2 "$(get pod db-0 '.status.containerStatuses[0].image')"

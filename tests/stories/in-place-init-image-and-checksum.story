@@ -11,26 +11,26 @@ When all three change
 edit db image=app:v2 template.spec.initContainers.0.image=app:v2 annotation.checksum/config=b
 wait_until 120 completed db
 Then each pod restarted once, one at a time, and its init container did not run again
-check uids_are db "$uids"
-check restarts_are db 1 1 1
-check always_ready db 2
-check pod_is db-0 '"\(.metadata.annotations["checksum/config"]) \(.spec.initContainers[0].image) \(.status.initContainerStatuses[0].restartCount)"' "b app:v2 0"
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1
+assert always_ready db 2
+assert pod_is db-0 '"\(.metadata.annotations["checksum/config"]) \(.spec.initContainers[0].image) \(.status.initContainerStatuses[0].restartCount)"' "b app:v2 0"
 When that is undone
-check neosetctl undo db
+assert neosetctl undo db
 wait_until 120 completed db
 Then the pods are still the same
-check uids_are db "$uids"
-check images_are db app:v1 app:v1 app:v1
+assert uids_are db "$uids"
+assert images_are db app:v1 app:v1 app:v1
 When only the image of the init container changes
 from_now
 edit db template.spec.initContainers.0.image=app:v2
 wait_until completed db
 Then no pod leaves service
-check always_ready db 3
-check uids_are db "$uids"
+assert always_ready db 3
+assert uids_are db "$uids"
 When only the checksum changes
 edit db annotation.checksum/config=c
 wait_until 120 completed db
 Then the pods are recreated
-check lived db-0 '^2$'
-check event_says 'checksum/config. changes, and container app would not restart'
+assert lived db-0 '^2$'
+assert event_says 'checksum/config. changes, and container app would not restart'

@@ -10,8 +10,8 @@ When a label changes, and one goes
 edit db label.tier=new -label.gone
 wait_until completed db
 Then the pods have it, are the same, never were out of service, and no container restarted
-check is "new new new" "$(pods db 'map(.metadata.labels.tier) | join(" ")')"
-check is "null null null" "$(pods db 'map(.metadata.labels.gone | tostring) | join(" ")')"
-check uids_are db "$uids"
-check restarts_are db 0 0 0
-check always_ready db 3
+assert is "new new new" "$(pods db 'map(.metadata.labels.tier) | join(" ")')"
+assert is "null null null" "$(pods db 'map(.metadata.labels.gone | tostring) | join(" ")')"
+assert uids_are db "$uids"
+assert restarts_are db 0 0 0
+assert always_ready db 3

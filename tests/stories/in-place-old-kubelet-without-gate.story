@@ -13,7 +13,7 @@ create pod "$pod"
 wait_until pod_ready db-0
 neoset db replicas=1 behaviour=old,same-digest
 wait_until settled db 1
-check pod_is db-0 .spec.readinessGates null
+assert pod_is db-0 .spec.readinessGates null
 
 When the tag changes while a quota admits no pod
 uids=$(uids db)
@@ -23,14 +23,14 @@ set_image db app:v2
 
 Then the pod is patched, but not deleted
 wait_until message_says db "db-0 is not recreated.*exceeded quota"
-check images_are db app:v2
-check uids_are db "$uids"
+assert images_are db app:v2
+assert uids_are db "$uids"
 
 When the quota is removed
 delete quota q
 
 Then the pod is recreated with the gate, and the rollout does not fail
 wait_until completed db
-check pod_is db-0 '.spec.readinessGates | length' 1
-check event_says '(Recreating:|recreate it) .*cannot be verified'
-check not event_says RolloutFailed
+assert pod_is db-0 '.spec.readinessGates | length' 1
+assert event_says '(Recreating:|recreate it) .*cannot be verified'
+assert not event_says RolloutFailed

@@ -13,18 +13,18 @@ set_image db app:v2
 
 Then each container restarts once, and no pod is deleted
 wait_until completed db
-check uids_are db "$uids"
-check restarts_are db 1 1 1
-check always_ready db 2
-check not event_says RolloutFailed
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1
+assert always_ready db 2
+assert not event_says RolloutFailed
 
 When the tag changes back
 set_image db app:v1
 
 Then that is done in place too
 wait_until completed db
-check uids_are db "$uids"
-check restarts_are db 2 2 2
+assert uids_are db "$uids"
+assert restarts_are db 2 2 2
 
 When the controller restarts between setting a gate False and patching the pod
 patch neoset db '{"spec":{"updateStrategy":{"inPlaceUpdateStrategy":{"gracePeriodSeconds":5}}}}'
@@ -35,5 +35,5 @@ start_controller
 
 Then the previous update still counts as verified, and no pod is deleted
 wait_until 120 completed db
-check uids_are db "$uids"
-check restarts_are db 3 3 3
+assert uids_are db "$uids"
+assert restarts_are db 3 3 3

@@ -13,6 +13,6 @@ set_image db app:v2
 
 Then it completes, each container restarted once, its imageID the old one
 wait_until completed db
-check uids_are db "$uids"
-check restarts_are db 1 1 1
-check is "$id" "$(get pod db-0 '.status.containerStatuses[0].imageID')"
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1
+assert is "$id" "$(get pod db-0 '.status.containerStatuses[0].imageID')"

@@ -10,16 +10,16 @@ When its image changes
 edit db template.spec.initContainers.0.image=side:v2
 wait_until 120 completed db
 Then the sidecars restarted, one at a time
-check uids_are db "$uids"
-check restarts_are db 0 0 0
-check always_ready db 2
-check pod_is db-0 '.status.initContainerStatuses[0].restartCount' 1
+assert uids_are db "$uids"
+assert restarts_are db 0 0 0
+assert always_ready db 2
+assert pod_is db-0 '.status.initContainerStatuses[0].restartCount' 1
 When the next one crashes, and that is undone
 edit db template.spec.initContainers.0.image=side:crash
 wait_until pod_is db-2 '.status.initContainerStatuses[0].state.waiting.reason' CrashLoopBackOff
-check neosetctl undo db
+assert neosetctl undo db
 wait_until 120 completed db
 Then only the canary was touched
-check always_ready db 2
-check lived db-1 '^1$'
-check pod_is db-2 '.spec.initContainers[0].image' side:v2
+assert always_ready db 2
+assert lived db-1 '^1$'
+assert pod_is db-2 '.spec.initContainers[0].image' side:v2

@@ -13,6 +13,6 @@ for i in 1 2 3 4 5 6 7 8 9 10; do
 done
 wait_until completed db
 Then it was never Failed, and each container restarted once
-check restarts_are db 1 1 1
-check not event_says Failed
-check is "" "$(set_events db | gojq -r 'select(.object.status.phase == "Failed") | .object.status.message' | head -n 1)"
+assert restarts_are db 1 1 1
+assert not event_says Failed
+assert is "" "$(set_events db | gojq -r 'select(.object.status.phase == "Failed") | .object.status.message' | head -n 1)"

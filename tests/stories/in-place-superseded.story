@@ -11,6 +11,6 @@ When the image becomes app:v3
 set_image db app:v3
 wait_until completed db
 Then pods that had not begun went there directly
-check images_are db app:v3 app:v3 app:v3 app:v3
-check never_ran db-0 app:v2
-check images_were db-0 app:v1 app:v3
+assert images_are db app:v3 app:v3 app:v3 app:v3
+assert never_ran db-0 app:v2
+assert images_were db-0 app:v1 app:v3

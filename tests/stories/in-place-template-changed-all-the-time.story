@@ -15,5 +15,5 @@ set_image db app:v2
 
 Then the last one is everywhere, in the same pods
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2
-check uids_are db "$uids"
+assert images_are db app:v2 app:v2 app:v2
+assert uids_are db "$uids"

@@ -11,8 +11,8 @@ wait_until pod_waits_with db-2 'ErrImagePull|ImagePullBackOff'
 set_image db app:v1
 Then it completes with the same pods
 wait_until completed db
-check images_are db app:v1 app:v1 app:v1
-check uids_are db "$uids"
+assert images_are db app:v1 app:v1 app:v1
+assert uids_are db "$uids"
 
 When that happens so fast that the kubelet may not have seen it
 set_image db app:v2
@@ -20,5 +20,5 @@ wait_until pod_is db-2 .spec.containers[0].image app:v2
 set_image db app:v1
 Then it completes as well
 wait_until completed db
-check images_are db app:v1 app:v1 app:v1
-check uids_are db "$uids"
+assert images_are db app:v1 app:v1 app:v1
+assert uids_are db "$uids"

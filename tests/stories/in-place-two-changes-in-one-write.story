@@ -8,4 +8,4 @@ edit db image=app:v2 replicas=5
 Then that is what comes
 wait_until completed db
 wait_until ready_are db 5
-check images_are db app:v2 app:v2 app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2 app:v2 app:v2

@@ -8,4 +8,4 @@ When the image of the second changes
 edit db template.spec.containers.1.image=side:v2
 wait_until completed db
 Then only that one restarted
-check is "app 0 side 1" "$(get pod db-2 '[.status.containerStatuses | sort_by(.name)[] | "\(.name) \(.restartCount)"] | join(" ")')"
+assert is "app 0 side 1" "$(get pod db-2 '[.status.containerStatuses | sort_by(.name)[] | "\(.name) \(.restartCount)"] | join(" ")')"

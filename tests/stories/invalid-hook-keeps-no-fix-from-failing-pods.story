@@ -10,10 +10,10 @@ When the image is corrected
 set_image db app:v2
 Then all of them serve, without a hook
 wait_until 300 ready_are db 3
-check steps_match db '^((update|delete):. ?){3}$'
-check status_is db availableReplicas 0
+assert steps_match db '^((update|delete):. ?){3}$'
+assert status_is db availableReplicas 0
 When the hook is corrected
 edit db "$(hook afterUpdate "done")"
 Then it runs for each
 wait_until 120 completed db
-check steps_match db '( afterUpdate:.){3}$'
+assert steps_match db '( afterUpdate:.){3}$'

@@ -11,18 +11,18 @@ from_now
 edit db hooks={} "$(hook beforeUpdate "done")" 'hooks.beforeUpdate.template.metadata={"labels":{"app":"db"}}' grace=0 replicas=2
 Then status names it, and the pod returns to service
 wait_until reports db Stalled InvalidSpec
-check message_says db 'spec.hooks.beforeUpdate match spec.selector'
-[[ $SERVER_HAS != *clock* ]] || check why_says db 'kubectl edit neo/db'
+assert message_says db 'spec.hooks.beforeUpdate match spec.selector'
+[[ $SERVER_HAS != *clock* ]] || assert why_says db 'kubectl edit neo/db'
 wait_until pod_ready db-2
 And nothing is updated or scaled away
 stays 5 steps_were db
-check object_is claim data-db-2 .metadata.ownerReferences null
+assert object_is claim data-db-2 .metadata.ownerReferences null
 When a pod is lost
 delete pod db-0
 Then it comes back as it was
 wait_until lived db-0 2
 wait_until pod_ready db-0
-check images_are db app:v1 app:v1 app:v1
+assert images_are db app:v1 app:v1 app:v1
 
 When the selector of the primary is the mistake instead, and a pod fails
 edit db -hooks 'updateStrategy.primary={"selector":{"matchLabels":{"app":"db"}}}'
@@ -31,7 +31,7 @@ stop_controller
 behave db-0 never-ready
 Then the plan names that pod alone
 wait_until 120 plan_says db 'db-0","restart'
-check not plan_says db 'db-[12]","restart'
+assert not plan_says db 'db-[12]","restart'
 And the new template reaches that pod alone
 start_controller
 wait_until 120 images_are db app:v2 app:v1 app:v1

@@ -18,5 +18,5 @@ done
 start_controller
 Then the rollout completes, each container restarted once
 wait_until 120 completed db
-check uids_are db "$uids"
-check restarts_are db 1 1 1
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1

@@ -14,5 +14,5 @@ for i in 1 2 3 4 5 6 7 8 9 10 11 12; do
 done
 Then the rollout completes, each container restarted once
 wait_until 120 completed db
-check uids_are db "$uids"
-check restarts_are db 1 1 1 1 1
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1 1 1

@@ -8,4 +8,4 @@ wait_until lived db-0 "^[2-9]$"
 When half a minute goes by
 pause_for 30
 Then they were recreated about once in five seconds
-check lived db-0 '^([5-9]|10)$'
+assert lived db-0 '^([5-9]|10)$'

@@ -11,7 +11,7 @@ behave db-0 node-lost
 wait_until pod_ready db-0 False
 Then the advice is to delete the pod too
 wait_until message_says db "tolerates the taint: kubectl taint node $node .*; kubectl delete pod db-0 -n $namespace\$"
-check why_says db "Next: .*kubectl taint node $node .*; kubectl delete pod db-0"
+assert why_says db "Next: .*kubectl taint node $node .*; kubectl delete pod db-0"
 When it is deleted
 delete pod db-0
 Then the taint is enough, and the NeoSet is Stalled only after readinessTimeoutSeconds
@@ -21,4 +21,4 @@ wait_until 100 reports db Stalled NodeLost
 When the Node is deleted
 delete node "$node"
 Then why advises to wait
-check why_says db "Next: neosetctl status .*node $node is deleted"
+assert why_says db "Next: neosetctl status .*node $node is deleted"

@@ -16,14 +16,14 @@ Then the node is named
 wait_until 120 message_says db "db-2 is on node $node"
 And the deadline passes without a failure
 pause_for 150
-check reports db Stalled NodeLost
-check not event_says RolloutFailed
-check images_are db app:v1 app:v1 app:v2
+assert reports db Stalled NodeLost
+assert not event_says RolloutFailed
+assert images_are db app:v1 app:v1 app:v2
 And the history has that stall, but does not state as a fact what Kubernetes never said
-check postmortem_says db "db-2 is on node $node"
-check not postmortem_says db "stopped responding|(became|was) NotReady"
+assert postmortem_says db "db-2 is on node $node"
+assert not postmortem_says db "stopped responding|(became|was) NotReady"
 When the node returns
 behave db-2 ok
 Then the rollout completes in place
 wait_until 120 completed db
-check uids_are db "$uids"
+assert uids_are db "$uids"

@@ -16,7 +16,7 @@ lost=()
 for set in after before; do
     set_image "$set" app:v2
     wait_until hook_runs "$set"
-    check reserved_are "$set" "$set-1"
+    assert reserved_are "$set" "$set-1"
     behave "$hook_pod" node-lost
     lost+=("$hook_pod")
 done
@@ -24,8 +24,8 @@ Then the untouched pod is released when its hook has timed out, and stays so
 wait_until 40 allows before 1
 stays 70 allows before 1
 wait_until reports before Stalled NodeLost
-check message_says before "hook pod ${lost[1]} .* node .*out-of-service"
-check images_are before app:v1 app:v1
+assert message_says before "hook pod ${lost[1]} .* node .*out-of-service"
+assert images_are before app:v1 app:v1
 And the updated pod is released after three times the timeout, and each attempt ends
 wait_until 120 reports after Stalled HookFailed
 wait_until message_says after "did not start within 20 s.*hook pod ${lost[0]} .* node"

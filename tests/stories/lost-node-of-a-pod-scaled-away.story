@@ -9,7 +9,7 @@ When one is wanted
 scale db 1
 Then the message names the command
 wait_until 75 message_says db "db-2 is on node .*kubectl taint node .*out-of-service"
-check pods_are db "0 1 2"
+assert pods_are db "0 1 2"
 When a person has it removed
 delete pod db-2 now
 Then the next one goes

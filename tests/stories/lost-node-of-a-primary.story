@@ -12,25 +12,25 @@ behave db-0 node-lost
 wait_until pod_ready db-0 False
 Then the node is named at once, and the NeoSet is not Stalled yet
 wait_until message_says db "db-0 is on node $node, .*powered off.*kubectl taint node $node node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\$"
-check condition_is db Stalled False
+assert condition_is db Stalled False
 pause_for 6 # until the notes are on disk
 When a release arrives
 from_now
 set_image db app:v2
 pause_for 90
 Then no pod is touched, and nothing has failed
-check steps_were db
-check is True "$(pod_events | gojq -rn '[inputs.object.status.conditions[] | select(.type == "apps.neo.io/in-place-ready").status] + ["True"] | unique | join(" ")')"
-check not phase_is db Failed
-check condition_is db Stalled True
-check message_says db "on node $node"
-check event_says "NodeLost: db-0 is on node $node"
-check why_says db "db-0: node $node is not ready"
+assert steps_were db
+assert is True "$(pod_events | gojq -rn '[inputs.object.status.conditions[] | select(.type == "apps.neo.io/in-place-ready").status] + ["True"] | unique | join(" ")')"
+assert not phase_is db Failed
+assert condition_is db Stalled True
+assert message_says db "on node $node"
+assert event_says "NodeLost: db-0 is on node $node"
+assert why_says db "db-0: node $node is not ready"
 And the history has the time without a primary, and its cause
-check postmortem_says db "First:.. db-0: its node $node became NotReady"
-check postmortem_says db 'no primary for at least [0-9]'
+assert postmortem_says db "First:.. db-0: its node $node became NotReady"
+assert postmortem_says db 'no primary for at least [0-9]'
 When the node returns
 behave db-0 ok
 Then the rollout completes, with the primary last
 wait_until 120 completed db
-check steps_were db update:2 update:1 update:0
+assert steps_were db update:2 update:1 update:0

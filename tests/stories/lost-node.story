@@ -16,8 +16,8 @@ Then it stays, there is no second one, and the message names it
 stays 5 pod_is db-1 .metadata.uid "$old"
 wait_until message_says db db-1
 And neosetctl goes by the clock of the cluster, not by that of its machine
-check why_says db 'db-1: terminating'
-check not why_says db 'terminating, for [0-9]+[dh]'
+assert why_says db 'db-1: terminating'
+assert not why_says db 'terminating, for [0-9]+[dh]'
 And after a minute in which nothing happens it says how
 wait_until 75 message_says db "db-1 is on node .*kubectl taint node .*out-of-service"
 pause_for 6 # until the notes are on disk

@@ -16,6 +16,6 @@ wait_until pod_is db-0 ".metadata.uid != \"$first\"" true
 wait_until pod_is db-3 ".metadata.uid != \"$last\"" true
 wait_until pod_ready db-0
 wait_until pod_ready db-3
-check pods_are db "0 1 2 3"
+assert pods_are db "0 1 2 3"
 wait_until ready_are db 4
-check images_are db app:v1 app:v1 app:v2 app:v2
+assert images_are db app:v1 app:v1 app:v2 app:v2

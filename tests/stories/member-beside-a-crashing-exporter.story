@@ -13,7 +13,7 @@ Then the pod is recreated only once
 # In the crash matrix, each restart of the controller gives the deadline another minute.
 wait_until 240 message_says db 'not recreated, because it is a new pod'
 pause_for 25
-check lived db-0 '^2$'
+assert lived db-0 '^2$'
 edit db template.spec.containers.1.image=exporter:v1
 wait_until 300 completed db
 

@@ -18,7 +18,7 @@ wait_until pods_are db ''
 edit db partition=2 replicas=2
 wait_until ready_are db 2
 Then it never runs the new version
-check never_ran db-1 app:v2
+assert never_ran db-1 app:v2
 
 When it is updated, and its hook refuses a further template
 promote db-0
@@ -33,7 +33,7 @@ delete pod db-1
 wait_until lived db-1 2
 wait_until ready_are db 2
 Then it goes neither back nor forward
-check images_were db-1 app:v2
+assert images_were db-1 app:v2
 edit db partition=0 "$(hook beforeUpdate "done")"
 wait_until 120 completed db
-check status_is db ownRevisions null
+assert status_is db ownRevisions null

@@ -23,8 +23,8 @@ wait_until gone neoset web
 neoset web replicas=1 serviceName=peers
 Then that is reported, and the pod stays
 wait_until message_says web 'subdomain of web-0'
-check uids_are web "$before"
+assert uids_are web "$before"
 And its next restart applies it
 set_image web app:v2
 wait_until completed web
-check pod_is web-0 .spec.subdomain peers
+assert pod_is web-0 .spec.subdomain peers

@@ -9,13 +9,13 @@ When the image and the CPU change
 edit db image=app:v2 resources.requests.cpu=200m
 Then a replica is the canary
 wait_until reports db Ready PartitionReached
-check images_are db app:v1 app:v2 app:v1
-check primary_is db-2
+assert images_are db app:v1 app:v2 app:v1
+assert primary_is db-2
 When another pod has become the primary by the time that the partition is lowered
 promote db-0
 edit db partition=1
 Then the earlier postponement no longer counts
 wait_until images_are db app:v1 app:v2 app:v2
-check primary_is db-0
+assert primary_is db-0
 edit db partition=0
 wait_until 120 completed db

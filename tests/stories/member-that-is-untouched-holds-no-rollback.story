@@ -16,10 +16,10 @@ edit db image=app:v1 "$(hook beforeUpdate "done")"
 Then the rollback waits for one timeout of the hook of that pod, and says so
 wait_until message_says db 'hook for db-1.*the rollback of db-2 waits'
 wait_until images_are db app:v1 app:v1 app:v1
-check not phase_is db Failed
+assert not phase_is db Failed
 edit db "$(hook afterUpdate "done" 15)"
 wait_until 120 completed db
-check always_ready db 2
+assert always_ready db 2
 
 When the next release is undone while the second pod has left service, but is not patched yet
 edit db partition=2 image=app:v3

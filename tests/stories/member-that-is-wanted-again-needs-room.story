@@ -23,4 +23,4 @@ stays 3 steps_were db
 patch pdb db '{"spec":{"minAvailable":2}}'
 wait_until steps_were db beforeScaleDown:2 delete:2
 wait_until message_says db 'all 3 pods run'
-check always_ready db 2
+assert always_ready db 2

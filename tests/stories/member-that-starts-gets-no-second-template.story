@@ -16,12 +16,12 @@ for set in patched recreated; do
     wait_until message_says "$set" "upgrading its data.*kubectl delete pod $set-1"
     stays 3 images_are "$set" app:v1 app:unready
 done
-[[ $SERVER_HAS != *clock* ]] || check plan_says patched 'only once it has started'
+[[ $SERVER_HAS != *clock* ]] || assert plan_says patched 'only once it has started'
 And a deletion or a rollback overrides that
 delete pod patched-1
 set_image recreated app:v1
 for set in patched recreated; do wait_until completed "$set"; done
-check images_are patched app:v3 app:v3
+assert images_are patched app:v3 app:v3
 
 When an exporter crashes beside a starting database
 neoset db replicas=1 timeout=300 'template.spec.containers.1={"name":"exporter","image":"exporter:v1"}'

@@ -118,7 +118,7 @@ for ((round = 0; round < ${ROUNDS:-4}; round++)); do
     pause_for 20
     for ((turn = 0; turn < 6; turn++)); do act; done
     Then following why ends the wait
-    check advice_ends_the_wait
+    assert advice_ends_the_wait
 done
 And no failed change has spread
-check matches '^[1-9][0-9]* failed, spread: $' "$(spread)"
+assert matches '^[1-9][0-9]* failed, spread: $' "$(spread)"

@@ -27,7 +27,7 @@ for release in 'v2 1 1 1' 'v1 2 2 2'; do
         render $release && each a b c
         from_now
         render v1 1 1 1 && $back
-        [[ $release != v2* || $back = 'each a b c' ]] || check first_with_is app:v1 db-c-0
+        [[ $release != v2* || $back = 'each a b c' ]] || assert first_with_is app:v1 db-c-0
     done
 done
 When only the NeoSet that has changed is applied
@@ -48,4 +48,4 @@ When a deployment for all reaches only the last
 render v3 5 5 5 && deliver c
 Then it still waits without a limit
 pause_for 400
-check waits_for db-c db-a OtherRelease
+assert waits_for db-c db-a OtherRelease

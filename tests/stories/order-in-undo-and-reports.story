@@ -9,23 +9,23 @@ for set in db-primary db-read; do wait_until settled "$set"; done
 for set in db-primary db-read; do edit "$set" label.config=b; done
 wait_until 120 completed db-primary
 Then undo cannot tell whether the other has the same change
-check undo_says db-read 'db-primary may still have this release'
+assert undo_says db-read 'db-primary may still have this release'
 When the next release is held at the first
 edit db-read pause=true
 for set in db-primary db-read; do edit "$set" label.config=c; done
 wait_until waits_for db-primary db-read Held
 stays 65 reports db-primary Reconciling AwaitingTurn
 Then undo names the NeoSet that waits
-check undo_says db-read 'db-primary still has this release.*neosetctl undo db-primary'
+assert undo_says db-read 'db-primary still has this release.*neosetctl undo db-primary'
 And that wait has no deadline
-check matches 'waits for turn of NeoSet/db-primary: [^ ]+ spent' "$(neosetctl why db-primary --journal "$journal")"
+assert matches 'waits for turn of NeoSet/db-primary: [^ ]+ spent' "$(neosetctl why db-primary --journal "$journal")"
 When the first goes back by two revisions
 edit db-read pause=false -label.config
 wait_until 120 completed db-read
 Then the primary still waits
 wait_until waits_for db-primary db-read RolledBack
-check not undo_says db-primary 'this release'
+assert not undo_says db-primary 'this release'
 And the postmortem has the wait, and a command that shows both
-check postmortem_says db-primary 'db-primary waited [0-9]+m[^ ]* for db-read, which goes first'
+assert postmortem_says db-primary 'db-primary waited [0-9]+m[^ ]* for db-read, which goes first'
 read -ra arguments < <(postmortem db-primary | sed -n 's/.*Run neoset-audit \(.*\) to see them all.*/\1/p')
-check matches 'db-read-0' "$("$build/neoset-audit" "${arguments[@]}" --journal "$journal" -o markdown)"
+assert matches 'db-read-0' "$("$build/neoset-audit" "${arguments[@]}" --journal "$journal" -o markdown)"

@@ -19,12 +19,12 @@ cannot_start '{"reason":"ContainerCreating"}' {held,slow}-b-0
 failed_mount slow-b-0 secret conf-1
 Then it keeps its version, also past its timeout
 pause_for 100
-for pod in {held,slow}-b-0; do check not terminating pod "$pod"; done
+for pod in {held,slow}-b-0; do assert not terminating pod "$pod"; done
 When the kubelet reports that the ConfigMap is gone
 for pod in {held,slow}-b-0; do failed_mount "$pod" configmap conf-1; done
 Then plan says so, and the pod is recreated
 get neoset slow-b '{apiVersion, kind, metadata: {name: .metadata.name}, spec}' >"$folder/manifest"
-check matches 'failing; it needs configMap/conf-1' "$(neosetctl plan -f "$folder/manifest" 2>&1)"
+assert matches 'failing; it needs configMap/conf-1' "$(neosetctl plan -f "$folder/manifest" 2>&1)"
 for pod in {held,slow}-b-0; do wait_until 90 terminating pod "$pod"; done
 When the status of a pod says the same
 cannot_start '{"reason":"CreateContainerConfigError","message":"configmap \"conf-1\" not found"}' env-b-0

@@ -18,4 +18,4 @@ And the second gets a fix, while the first is still held
 edit db-b pause=false image=app:v3
 Then the fix reaches it 30 s into its outage
 wait_until images_are db-b app:v3
-check images_are db-a app:v2
+assert images_are db-a app:v2

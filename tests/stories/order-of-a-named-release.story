@@ -14,9 +14,9 @@ When a deployment reaches only the second
 deploy r2 db-b second
 Then it waits, and later advises its undo
 wait_until waits_for db-b db-a OtherRelease
-check plan_says db-b 'held",.*db-a has another apps.neo.io/release'
+assert plan_says db-b 'held",.*db-a has another apps.neo.io/release'
 wait_until reports db-b Stalled AwaitingTurn
-check why_says db-b 'Next: neosetctl undo db-b'
+assert why_says db-b 'Next: neosetctl undo db-b'
 kill_controller
 start_controller
 stays 12 reports db-b Stalled AwaitingTurn
@@ -53,7 +53,7 @@ deploy r5 db-b fifth
 And a restart of the first does not change that
 neosetctl restart db-a >/dev/null
 wait_until 120 completed db-a
-check first_with_is app:v1 db-b-0
+assert first_with_is app:v1 db-b-0
 When one field is changed by hand in each, and taken back in the first
 edit db-a label.config=mistake
 wait_until config_is db-a-0 mistake

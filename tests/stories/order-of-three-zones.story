@@ -16,7 +16,7 @@ for zone in c b a; do set_image "zone-$zone" app:v2; done
 Then the third waits for it, and runs no hook
 wait_until completed zone-a
 wait_until waits_for zone-c zone-b Held
-check steps_were zone-c
+assert steps_were zone-c
 When the first has an outage
 behave zone-a-0 never-ready
 wait_until pod_ready zone-a-0 False
@@ -25,14 +25,14 @@ Then the second waits
 wait_until waits_for zone-b zone-a Unavailable
 behave zone-a-0 ''
 wait_until 120 completed zone-c
-check updates_were app:v2 zone-a-0 zone-b-0 zone-c-0
-check always_ready 'zone-a|zone-b|zone-c' 2
+assert updates_were app:v2 zone-a-0 zone-b-0 zone-c-0
+assert always_ready 'zone-a|zone-b|zone-c' 2
 When the release is rolled back
 from_now
 for zone in a b c; do set_image "zone-$zone" app:v1; done
 wait_until 120 completed zone-a
 Then the last zone goes first
-check updates_were app:v1 zone-c-0 zone-b-0 zone-a-0
+assert updates_were app:v1 zone-c-0 zone-b-0 zone-a-0
 When it is deployed again, and the controller restarts in between
 from_now
 for zone in c b a; do set_image "zone-$zone" app:v2; done
@@ -41,5 +41,5 @@ kill_controller
 start_controller
 wait_until 120 completed zone-c
 Then it goes forward again
-check updates_were app:v2 zone-a-0 zone-b-0 zone-c-0
-check always_ready 'zone-a|zone-b|zone-c' 2
+assert updates_were app:v2 zone-a-0 zone-b-0 zone-c-0
+assert always_ready 'zone-a|zone-b|zone-c' 2

@@ -15,11 +15,11 @@ wait_until 120 waits_for db-b db-a ChangeDropped
 edit db-b 'template.spec.containers.0.env=[{"name": "TWICE", "value": "1"}, {"name": "TWICE", "value": "2"}]'
 wait_until waits_for db-b db-a ChangeDropped
 And the status has no value of the template
-check matches '^\{"db-a":\{"[0-9a-f]{12}":"[0-9a-f]{12}"\}\}$' "$(status db-b 'sharedChanges | tojson')"
+assert matches '^\{"db-a":\{"[0-9a-f]{12}":"[0-9a-f]{12}"\}\}$' "$(status db-b 'sharedChanges | tojson')"
 And it goes on once it has dropped the change too
 edit db-b label.sum=b3
 wait_until completed db-b
-check status_is db-b sharedChanges null
+assert status_is db-b sharedChanges null
 When the first has had a new image, and both then get the old one with new checksums
 set_image db-a app:v2
 wait_until completed db-a

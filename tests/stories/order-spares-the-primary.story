@@ -11,16 +11,16 @@ wait_until waits_for db-primary db-secondary OldImage
 set_image db-secondary app:unready
 Then it stops at one replica
 wait_until 150 waits_for db-primary db-secondary Stalled
-check reports db-primary Stalled AwaitingTurn
-check images_are db-secondary app:v1 app:unready
+assert reports db-primary Stalled AwaitingTurn
+assert images_are db-secondary app:v1 app:unready
 And a pipeline that watches the primary fails too, whatever their release names
 for set in db-primary db-secondary; do patch neoset "$set" '{"metadata": {"annotations": {"apps.neo.io/release": "'"$set"'"}}}'; done
 stays 3 waits_for db-primary db-secondary Stalled
 patch neoset db-primary '{"metadata": {"annotations": {"apps.neo.io/release": null}}}'
-check neosetctl_ends_with 3 status db-primary -w
-check neosetctl_ends_with 0 status db-primary
-[[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'neosetctl why db-secondary'
-check matches 'db-secondary still has this release' "$(neosetctl undo db-primary --dry-run 2>&1)"
+assert neosetctl_ends_with 3 status db-primary -w
+assert neosetctl_ends_with 0 status db-primary
+[[ $SERVER_HAS != *clock* ]] || assert why_says db-primary 'neosetctl why db-secondary'
+assert matches 'db-secondary still has this release' "$(neosetctl undo db-primary --dry-run 2>&1)"
 And scaling the replicas to 0 does not pass it on
 scale db-secondary 0
 wait_until waits_for db-primary db-secondary Stopped
@@ -37,7 +37,7 @@ start_controller
 Then the primary still waits
 wait_until completed db-secondary
 wait_until waits_for db-primary db-secondary RolledBack
-[[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'Next: neosetctl undo db-primary'
+[[ $SERVER_HAS != *clock* ]] || assert why_says db-primary 'Next: neosetctl undo db-primary'
 And a restart of either does not end that
 for set in db-secondary db-primary; do neosetctl restart "$set" >/dev/null; done
 wait_until 120 completed db-secondary
@@ -46,10 +46,10 @@ When the replicas get another image
 set_image db-secondary app:v2
 Then the primary still does not get the one that failed
 wait_until 120 waits_for db-primary db-secondary ChangeDropped
-check message_says db-primary 'spec.containers\[0\].image'
-check plan_says db-primary 'held",.*db-secondary has dropped a change'
+assert message_says db-primary 'spec.containers\[0\].image'
+assert plan_says db-primary 'held",.*db-secondary has dropped a change'
 And its own rollback restarts nothing
 neosetctl undo db-primary >/dev/null
 wait_until completed db-primary
-check never_ran db-primary-0 app:unready
-check status_is db-primary turn null
+assert never_ran db-primary-0 app:unready
+assert status_is db-primary turn null

@@ -16,7 +16,7 @@ When the release has reached both
 edit db-read pause=false
 wait_until 120 completed db-primary
 Then undo refuses to begin with the replicas, unless it is given a revision
-check matches 'Begin with: neosetctl undo db-primary.*exit 2$' "$(neosetctl undo db-read 2>&1 || echo "exit $?")"
-check is app:v2 "$(get neoset db-read '.spec.template.spec.containers[0].image')"
-check matches 'would roll back' "$(neosetctl undo db-read --to-revision 1 --dry-run 2>&1)"
-check matches 'would roll back' "$(neosetctl undo db-primary --dry-run 2>&1)"
+assert matches 'Begin with: neosetctl undo db-primary.*exit 2$' "$(neosetctl undo db-read 2>&1 || echo "exit $?")"
+assert is app:v2 "$(get neoset db-read '.spec.template.spec.containers[0].image')"
+assert matches 'would roll back' "$(neosetctl undo db-read --to-revision 1 --dry-run 2>&1)"
+assert matches 'would roll back' "$(neosetctl undo db-primary --dry-run 2>&1)"

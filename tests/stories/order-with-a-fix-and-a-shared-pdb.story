@@ -21,7 +21,7 @@ And a fix follows
 for zone in a b; do set_image "zone-$zone" app:v3; done
 Then the failing pod gets it first, and the rest in order
 wait_until 180 images_are zone-a app:v2 app:v3
-check images_are zone-b app:v1 app:v3
+assert images_are zone-b app:v1 app:v3
 wait_until 180 completed zone-b
-check completed zone-a
-check always_ready 'zone-a|zone-b' 3
+assert completed zone-a
+assert always_ready 'zone-a|zone-b' 3

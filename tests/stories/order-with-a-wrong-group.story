@@ -10,21 +10,21 @@ When its template changes
 edit db-b image=app:v2 type=Recreate
 Then only the failing pod is updated
 wait_until 120 reports db-b Stalled AwaitingTurn
-check waits_for db-b db-a Missing
-check images_are db-b app:v2 app:v1
+assert waits_for db-b db-a Missing
+assert images_are db-b app:v2 app:v1
 When the other NeoSet has another list
 neoset db-a replicas=1 image=app:v2 "$(order b a)"
 wait_until waits_for db-b db-a OtherOrder
 Then skip-order is advised only once it is stalled
-check not message_says db-b skip-order
+assert not message_says db-b skip-order
 wait_until message_says db-b 'neosetctl skip-order db-b'
-check why_says db-b 'Next: neosetctl skip-order db-b'
+assert why_says db-b 'Next: neosetctl skip-order db-b'
 And it ends the wait, and names the user
-check matches 'skips its order' "$(neosetctl skip-order neoset.apps.neo.io/db-b 2>&1)"
+assert matches 'skips its order' "$(neosetctl skip-order neoset.apps.neo.io/db-b 2>&1)"
 wait_until completed db-b
-check event_says '[a-z-]+ has skipped the order for app:v2'
-check not event_says 'unknown user'
-check matches 'has no rollout.*exit 2$' "$(neosetctl skip-order db-b 2>&1 || echo "exit $?")"
+assert event_says '[a-z-]+ has skipped the order for app:v2'
+assert not event_says 'unknown user'
+assert matches 'has no rollout.*exit 2$' "$(neosetctl skip-order db-b 2>&1 || echo "exit $?")"
 And it holds neither for the next template, nor when this one returns
 edit db-b label.config=b
 wait_until waits_for db-b db-a OtherOrder

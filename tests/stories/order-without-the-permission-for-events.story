@@ -16,4 +16,4 @@ cannot_start '{"reason":"ContainerCreating"}' {held,slow}-b-0
 Then only the one whose release is under way is recreated
 wait_until 70 terminating pod slow-b-0
 stays 60 not terminating pod held-b-0
-check message_says held-b 'held-b-0 does not start: it mounts configMap/conf-1'
+assert message_says held-b 'held-b-0 does not start: it mounts configMap/conf-1'

@@ -12,7 +12,7 @@ wait_until images_are up app:v1 app:v1 app:v1 app:unready
 wait_until images_are down app:v1 app:unready app:v1 app:v1
 Then the old members stay
 stays 3 pods_are up "2 3 4 5"
-check pods_are down "0 1 2 3"
+assert pods_are down "0 1 2 3"
 When the correction is wrong too
 pause_for 2
 set_image down app:unready2

@@ -9,5 +9,5 @@ delete pod db-1
 scale db 4
 Then all four become ready
 wait_until ready_are db 4
-check pods_are db "0 1 2 3"
-check phase_is db Paused
+assert pods_are db "0 1 2 3"
+assert phase_is db Paused

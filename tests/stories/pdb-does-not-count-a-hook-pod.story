@@ -11,5 +11,5 @@ set_image db app:v2
 wait_until message_says db 'beforeUpdate hook for db-1 is running'
 Then its pod is not Ready, and db-0 cannot be evicted
 stays 3 allows db 0
-check pod_ready "$(hook_pods)" False
-check eviction_is_refused db-0
+assert pod_ready "$(hook_pods)" False
+assert eviction_is_refused db-0

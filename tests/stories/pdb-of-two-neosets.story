@@ -14,17 +14,17 @@ set_image west app:v2
 wait_until 120 completed east
 wait_until 120 completed west
 Then three pods were always Ready
-check always_ready 'east|west' 3
+assert always_ready 'east|west' 3
 
 When a hook takes more than two minutes
 edit east image=app:v3 "hooks={}" "$(hook beforeUpdate hang)"
 wait_until reserved_are quorum east-1
 pause_for 130
 Then its pod is still reserved
-check eviction_is_refused west-0
-check not event_says NotDeleted
+assert eviction_is_refused west-0
+assert not event_says NotDeleted
 When the NeoSet is paused
 edit east pause=true
 Then evictions are allowed again
 wait_until allows quorum 1
-check evict west-0
+assert evict west-0

@@ -16,5 +16,5 @@ When it is promoted
 promote db-2
 Then the next replica waits
 wait_until 90 message_says db 'db-1 is not updated.*quorum'
-check steps_were db
-check always_ready db 3
+assert steps_were db
+assert always_ready db 3

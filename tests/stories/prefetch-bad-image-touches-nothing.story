@@ -10,15 +10,15 @@ When the image becomes one that cannot be pulled
 set_image db app:none
 Then the set is Failed and says so, and no pod was written
 wait_until 120 phase_is db Failed
-check message_says db 'app:none'
-check is "$before" "$(list pod '[.[] | select(.metadata.labels.app == "db") | .metadata.resourceVersion] | join(" ")')"
-check always_ready db 3
+assert message_says db 'app:none'
+assert is "$before" "$(list pod '[.[] | select(.metadata.labels.app == "db") | .metadata.resourceVersion] | join(" ")')"
+assert always_ready db 3
 And why quotes the runtime, which the status does not
-check not message_says db 'image "'
-check why_says db 'db-prefetch-[a-z0-9]*: .*image'
+assert not message_says db 'image "'
+assert why_says db 'db-prefetch-[a-z0-9]*: .*image'
 When the image becomes a good one
 set_image db app:v2
 Then it completes, and the pods that fetched are gone
 wait_until 120 completed db
-check restarts_are db 1 1 1
+assert restarts_are db 1 1 1
 wait_until list_is pod 'length' 3

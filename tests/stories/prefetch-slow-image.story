@@ -9,8 +9,8 @@ When the image becomes one that takes seconds to pull
 set_image db app-slow:v2
 wait_until 120 completed db
 Then each pod was away for less than the time of a pull
-check restarts_are db 1 1
-check always_ready db 1
-check is true "$(pod_events | gojq -s 'map(select(.object.metadata.name == "db-1") | .object.status.conditions[]? | select(.type == "Ready")
+assert restarts_are db 1 1
+assert always_ready db 1
+assert is true "$(pod_events | gojq -s 'map(select(.object.metadata.name == "db-1") | .object.status.conditions[]? | select(.type == "Ready")
     | "\(.status) \(.lastTransitionTime)") | [.[] | select(startswith("False"))[6:]] as $down | [.[] | select(startswith("True"))[5:]] as $up
     | ($up | max | fromdate) - ($down | max | fromdate) <= 2')"

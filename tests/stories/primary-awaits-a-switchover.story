@@ -9,11 +9,11 @@ When the image changes
 set_image db app:v2
 Then the rollout waits before the primary, with no deadline
 wait_until reports db Reconciling AwaitingSwitchover
-check message_says db db-2
+assert message_says db db-2
 pause_for 75
-check reports db Reconciling AwaitingSwitchover
-check images_are db app:v2 app:v2 app:v1
-check pod_ready db-2
+assert reports db Reconciling AwaitingSwitchover
+assert images_are db app:v2 app:v2 app:v1
+assert pod_ready db-2
 When a person switches over
 promote db-1
 Then it completes
@@ -25,8 +25,8 @@ scale db 1
 Then the primary stays until its role has moved
 wait_until pods_are db "0 1"
 pause_for 5
-check steps_were db delete:2
-check message_says db db-1
+assert steps_were db delete:2
+assert message_says db db-1
 promote db-0
 wait_until pods_are db 0
 And the only pod is updated without a switchover

@@ -17,5 +17,5 @@ wait_until pod_ready db-2
 edit db grace=0
 wait_until completed db
 And it goes last
-check steps_were db update:3 update:1 update:0 update:2
-check always_ready db 3
+assert steps_were db update:3 update:1 update:0 update:2
+assert always_ready db 3

@@ -16,10 +16,10 @@ for set in db shards; do set_image "$set" app:v2; done
 Then only the one without a count is updated
 wait_until 120 completed shards
 wait_until 120 reports db Stalled TooManyPrimaries
-check message_says db '2 Ready pods .*primary.count is 1'
-check steps_were db
+assert message_says db '2 Ready pods .*primary.count is 1'
+assert steps_were db
 When one primary is demoted
 set_role db-0 replica
 Then the rollout completes
 wait_until 120 completed db
-check steps_were db update:2 update:0 update:1
+assert steps_were db update:2 update:0 update:1

@@ -10,4 +10,4 @@ from_now
 set_image db app:v2
 wait_until completed db
 Then the replicas go first
-check steps_match db '^update:2 update:[01] update:[01] update:3$'
+assert steps_match db '^update:2 update:[01] update:[01] update:3$'

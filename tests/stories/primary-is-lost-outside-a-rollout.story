@@ -10,7 +10,7 @@ When it loses its label
 set_role db-2 replica
 Then why says that there is no primary, and how to see the labels
 wait_until why_says db '^db in .* has no primary'
-check why_says db 'kubectl get pods .*--show-labels'
+assert why_says db 'kubectl get pods .*--show-labels'
 When another pod takes over
 promote db-0
 Then nothing is wrong

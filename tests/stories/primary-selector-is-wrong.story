@@ -11,9 +11,9 @@ from_now
 edit db image=app:v2 "$(primary)"
 Then only the failing pod gets it, and the status names the selector
 wait_until 90 reports db Stalled NoPrimary
-check message_says db 'role=primary.*optional'
-check why_says db 'role=primary'
-check steps_were db update:2
+assert message_says db 'role=primary.*optional'
+assert why_says db 'role=primary'
+assert steps_were db update:2
 
 When the selector is empty, or matches the template
 for selector in '{}' '{"matchLabels":{"app":"db"}}'; do
@@ -21,7 +21,7 @@ for selector in '{}' '{"matchLabels":{"app":"db"}}'; do
     Then the spec is invalid
     wait_until ready_are db 3
     wait_until reports db Stalled InvalidSpec
-    check message_says db 'primary.selector'
+    assert message_says db 'primary.selector'
 done
 
 When every pod claims to be the primary
@@ -29,8 +29,8 @@ for pod in db-0 db-1 db-2; do set_role "$pod" primary; done
 edit db "$(primary AfterSwitchover)"
 Then none is taken down
 wait_until 90 reports db Stalled NoReplica
-check message_says db 'every pod matches.*primary.selector'
-check steps_were db update:2
+assert message_says db 'every pod matches.*primary.selector'
+assert steps_were db update:2
 
 When no pod has the role, and the primary is optional
 edit db pause=true
@@ -38,4 +38,4 @@ for pod in db-0 db-1 db-2; do set_role "$pod" replica; done
 edit db pause=false updateStrategy.primary.optional=true
 Then the rollout completes
 wait_until completed db
-check always_ready db 2
+assert always_ready db 2

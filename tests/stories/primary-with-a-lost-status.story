@@ -14,7 +14,7 @@ wait_until gone neoset db
 neoset db replicas=2 podManagementPolicy=Parallel partition=1 "$(primary)" image=app:v2
 Then the primary keeps the current revision
 wait_until status_is db doneOrdinals '[0]'
-check status_is db currentRevisionName "$current"
+assert status_is db currentRevisionName "$current"
 stays 3 images_are db app:v2 app:v1
 When that happens again after the updated pod was promoted
 promote db-0
@@ -23,7 +23,7 @@ wait_until gone neoset db
 neoset db replicas=2 podManagementPolicy=Parallel partition=1 "$(primary)" image=app:v2
 Then the replica keeps it
 wait_until status_is db doneOrdinals '[0]'
-check status_is db currentRevisionName "$current"
+assert status_is db currentRevisionName "$current"
 stays 3 images_are db app:v2 app:v1
 
 Given a pod on a revision whose rollback has not reached it

@@ -24,13 +24,13 @@ When the change is undone
 neosetctl undo db
 Then the canary goes back
 wait_until completed db
-check images_are db app:v1 app:v1 app:v1 app:v1
+assert images_are db app:v1 app:v1 app:v1 app:v1
 When the next image has partition 1
 edit db image=app:v3 partition=1
 Then all pods but the primary get it
 wait_until images_are db app:v1 app:v3 app:v3 app:v3
 wait_until reports db Ready PartitionReached
-check never_ran db-0 app:v3
+assert never_ran db-0 app:v3
 When a selected canary waits for a PDB, and the old primary moves ahead of it
 edit db partition=0
 wait_until completed db

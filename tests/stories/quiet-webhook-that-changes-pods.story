@@ -6,13 +6,13 @@ Given a policy that injects into every pod of this namespace, and three pods
 admission_policy
 neoset db
 wait_until settled db 3
-check is "injected injected injected" "$(pods db 'map(.metadata.labels.injected) | join(" ")')"
+assert is "injected injected injected" "$(pods db 'map(.metadata.labels.injected) | join(" ")')"
 When the image changes
 set_image db app:v2
 wait_until 120 completed db
 Then it is done once, and nothing is written any more
-check restarts_are db 1 1 1
+assert restarts_are db 1 1 1
 pause_for 2
 before=$(list pod '[.[].metadata.resourceVersion] | join(" ")')
 stays 5 list_is pod '[.[].metadata.resourceVersion] | join(" ")' "$before"
-check revisions_are db 2
+assert revisions_are db 2

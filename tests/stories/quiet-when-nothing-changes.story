@@ -13,10 +13,10 @@ before=$(writes)
 When nothing happens
 pause_for 5
 Then nothing is written
-check is "$before" "$(writes)"
+assert is "$before" "$(writes)"
 When the controller is killed and starts again
 kill_controller
 start_controller
 pause_for 8
 Then nothing is written either
-check is "$before" "$(writes)"
+assert is "$before" "$(writes)"

@@ -16,6 +16,6 @@ create limit-range '{"metadata":{"name":"l"},"spec":{"limits":[{"type":"Containe
 Then the same holds, also for a recreation
 edit db image=app:none2 type=Recreate
 wait_until message_says db "once app:none2 is on node.*last error"
-check images_were db-0 app:v1
+assert images_were db-0 app:v1
 set_image db app:v2
 wait_until completed db

@@ -12,8 +12,8 @@ Then two are recreated and the third keeps running
 wait_until 120 message_says db "db-0 is not recreated.*exceeded quota"
 wait_until ready_are db 3
 stays 20 phase_is db Failed
-check images_are db app:v1 app:v2 app:v2
-check lived db-0 '^1$'
+assert images_are db app:v1 app:v2 app:v2
+assert lived db-0 '^1$'
 When the quota is raised just enough
 patch quota q '{"spec":{"hard":{"requests.memory":"6Gi"}}}'
 Then the rollout finishes

@@ -9,15 +9,15 @@ When the label changes
 edit db label.mesh=on
 wait_until 120 completed db
 Then every pod has the sidecar
-check is "sidecar sidecar" "$(pods db 'map(.spec.containers[1].name) | join(" ")')"
+assert is "sidecar sidecar" "$(pods db 'map(.spec.containers[1].name) | join(" ")')"
 wait_until event_says 'Recreating: .*admission injects .spec.containers.sidecar'
 When another label and the image change
 uids=$(uids db)
 edit db label.tier=back image=app:v2
 wait_until 120 completed db
 Then the pods are patched, and equal a new one
-check uids_are db "$uids"
+assert uids_are db "$uids"
 scale db 3
 wait_until settled db 3
-check is 1 "$(pods db 'map([(.spec | del(.hostname, .nodeName)),
+assert is 1 "$(pods db 'map([(.spec | del(.hostname, .nodeName)),
     (.metadata.labels | del(.["apps.kubernetes.io/pod-index"], .["statefulset.kubernetes.io/pod-name"]))]) | unique | length')"

@@ -12,22 +12,22 @@ When only the container without a hook gets a new image
 edit db template.spec.containers.1.image=app:v2
 wait_until completed db
 Then the pod stays
-check uids_are db "$uid"
+assert uids_are db "$uid"
 When the container with the hook gets one
 edit db image=app:v2
 wait_until completed db
 Then the pod is recreated
-check not uids_are db "$uid"
+assert not uids_are db "$uid"
 wait_until event_says 'preStop hook, and the pod has no readiness gate'
 When it gets another one, now that the pod has the gate
 uid=$(uids db)
 edit db image=app:v1
 wait_until completed db
 Then the pod stays
-check uids_are db "$uid"
+assert uids_are db "$uid"
 When both containers get one
 edit db image=app:v2 template.spec.containers.1.image=app:v1
 wait_until completed db
 Then the pod is recreated
-check not uids_are db "$uid"
+assert not uids_are db "$uid"
 wait_until event_says 'preStop hook, and restarts together'

@@ -9,5 +9,5 @@ When that label changes
 edit db label.tier=b
 wait_until completed db
 Then the pods are other ones
-for uid in $uids; do check not matches "$uid" "$(uids db)"; done
-check is "b b b" "$(pods db 'map(.metadata.labels.tier) | join(" ")')"
+for uid in $uids; do assert not matches "$uid" "$(uids db)"; done
+assert is "b b b" "$(pods db 'map(.metadata.labels.tier) | join(" ")')"

@@ -10,12 +10,12 @@ When the main image changes
 set_image db app:v2
 wait_until completed db
 Then it is in place
-check uids_are db "$uids"
-check restarts_are db 1 1 1
+assert uids_are db "$uids"
+assert restarts_are db 1 1 1
 When the image of the init container changes
 edit db template.spec.initContainers.0.image=prepare:v2
 wait_until completed db
 Then the pods are made anew, and ran it
-check not uids_are db "$uids"
-check is "true true true" "$(pods db 'map(.status.initContainerStatuses[0].image | endswith("prepare:v2") | tostring) | join(" ")')"
+assert not uids_are db "$uids"
+assert is "true true true" "$(pods db 'map(.status.initContainerStatuses[0].image | endswith("prepare:v2") | tostring) | join(" ")')"
 wait_until event_says initContainers

@@ -10,9 +10,9 @@ When the image and a variable change
 edit db image=app:v2 'template.spec.containers.0.env=[{"name":"LEVEL","value":"2"}]'
 wait_until completed db
 Then every pod was made anew, one at a time, and an event says why
-check images_are db app:v2 app:v2 app:v2
-check is "2 2 2" "$(pods db 'map(.spec.containers[0].env[0].value) | join(" ")')"
-check restarts_are db 0 0 0
-check always_ready db 2
-check not is "$uids" "$(uids db)"
+assert images_are db app:v2 app:v2 app:v2
+assert is "2 2 2" "$(pods db 'map(.spec.containers[0].env[0].value) | join(" ")')"
+assert restarts_are db 0 0 0
+assert always_ready db 2
+assert not is "$uids" "$(uids db)"
 wait_until event_says 'env'

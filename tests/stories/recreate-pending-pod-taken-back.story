@@ -13,5 +13,5 @@ When a person takes it back
 neosetctl undo db
 wait_until completed db
 Then the other pods are the ones that they were
-check images_are db app:v1 app:v1 app:v1
-check is "$others" "$(uids db | cut -d ' ' -f 1,2)"
+assert images_are db app:v1 app:v1 app:v1
+assert is "$others" "$(uids db | cut -d ' ' -f 1,2)"

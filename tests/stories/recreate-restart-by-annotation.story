@@ -9,4 +9,4 @@ When the annotation of a restart is set
 edit db 'annotation.kubectl\.kubernetes\.io/restartedAt=2026-11-30T08:00:00Z'
 wait_until completed db
 Then every pod is another one
-for uid in $uids; do check not matches "$uid" "$(uids db)"; done
+for uid in $uids; do assert not matches "$uid" "$(uids db)"; done

@@ -12,8 +12,8 @@ When the image changes
 set_image db app:v2
 wait_until completed db
 Then every pod is another one, nothing restarted, two were always ready, and the claims are the same
-check images_are db app:v2 app:v2 app:v2
-check restarts_are db 0 0 0
-check always_ready db 2
-check is "$claims" "$(list claim 'map(.metadata.uid) | sort | join(" ")')"
-for uid in $uids; do check not matches "$uid" "$(uids db)"; done
+assert images_are db app:v2 app:v2 app:v2
+assert restarts_are db 0 0 0
+assert always_ready db 2
+assert is "$claims" "$(list claim 'map(.metadata.uid) | sort | join(" ")')"
+for uid in $uids; do assert not matches "$uid" "$(uids db)"; done

@@ -10,6 +10,6 @@ When they get more CPU, and responses are lost or late
 edit db resources.limits.cpu=400m
 wait_until 120 completed db
 Then each pod was resized once
-check resources_are db limits.cpu 400m 400m 400m
-check uids_are db "$uids"
-check is "2 2 2" "$(pods db 'map(.metadata.generation) | join(" ")')"
+assert resources_are db limits.cpu 400m 400m 400m
+assert uids_are db "$uids"
+assert is "2 2 2" "$(pods db 'map(.metadata.generation) | join(" ")')"

@@ -14,4 +14,4 @@ When the CPU changes too
 edit db resources.limits.cpu=400m pause=false
 Then every pod gets both
 wait_until 120 completed db
-check pod_is db-0 '.spec.containers[0].resources.limits | "\(.cpu) \(.memory)"' '400m 128Mi'
+assert pod_is db-0 '.spec.containers[0].resources.limits | "\(.cpu) \(.memory)"' '400m 128Mi'

@@ -14,21 +14,21 @@ Then the rollout waits for that pod, which still counts as available
 wait_until deferred db-1
 wait_until message_says db 'db-1 is being resized.*Deferred'
 stays 10 resources_are db limits.cpu 200m 200m 400m
-check status_is db availableReplicas 3
+assert status_is db availableReplicas 3
 When that is undone
-check neosetctl undo db
+assert neosetctl undo db
 wait_until completed db
 Then the same pods have their old values, although the label of db-1 never changed
-check is "200m 200m 200m" "$(pods db 'map(.spec.containers[0].resources.limits.cpu) | join(" ")')"
-check uids_are db "$uids"
-check always_ready db 3
+assert is "200m 200m 200m" "$(pods db 'map(.spec.containers[0].resources.limits.cpu) | join(" ")')"
+assert uids_are db "$uids"
+assert always_ready db 3
 When they get more again, and the node of db-0 cannot resize at all
 behave db-0 no-resize
 edit db resources.limits.cpu=500m timeout=20
 wait_until 240 completed db
 Then those two are recreated, one at a time
-check resources_are db limits.cpu 500m 500m 500m
-check lived db-2 '^1$'
-check event_says 'db-1.*its resize failed.*Deferred'
-check event_says 'db-0.*its resize failed.*Infeasible'
-check always_ready db 2
+assert resources_are db limits.cpu 500m 500m 500m
+assert lived db-2 '^1$'
+assert event_says 'db-1.*its resize failed.*Deferred'
+assert event_says 'db-0.*its resize failed.*Infeasible'
+assert always_ready db 2

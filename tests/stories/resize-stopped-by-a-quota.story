@@ -16,4 +16,4 @@ When the quota is raised just enough
 patch quota q '{"spec":{"hard":{"limits.memory":"384Mi"}}}'
 Then the same pods are resized
 wait_until completed db
-check uids_are db "$uids"
+assert uids_are db "$uids"

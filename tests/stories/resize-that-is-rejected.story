@@ -10,6 +10,6 @@ When they get more CPU
 edit db resources.limits.cpu=400m
 wait_until 120 completed db
 Then they are recreated, one at a time
-check lived db-0 '^2$'
-check always_ready db 2
-check event_says 'the API server rejected the resize'
+assert lived db-0 '^2$'
+assert always_ready db 2
+assert event_says 'the API server rejected the resize'

@@ -14,5 +14,5 @@ for i in 1 2 3 4 5 6 7 8; do
 done
 Then no pod is deleted
 wait_until 120 completed db
-check steps_were db
-check pod_is db-2 '.spec.containers[0].resources.limits.cpu' 400m
+assert steps_were db
+assert pod_is db-2 '.spec.containers[0].resources.limits.cpu' 400m

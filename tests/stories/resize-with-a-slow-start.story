@@ -12,4 +12,4 @@ edit db resources.limits.memory=128Mi
 Then the rollout fails, and the pod stays
 wait_until 120 message_says db 'not recreated while it is starting'
 stays 5 phase_is db Failed
-check uids_are db "$uid"
+assert uids_are db "$uid"

@@ -18,23 +18,23 @@ When they get more CPU
 edit db resources.limits.cpu=400m
 wait_until 120 completed db
 Then the primary is resized last, and no hook runs
-check resized_in_order db-1 db-0 db-2
-check steps_were db
+assert resized_in_order db-1 db-0 db-2
+assert steps_were db
 When they get more memory, which restarts them
 edit db resources.limits.memory=128Mi
 Then the PDB holds that back
 wait_until message_says db 'quorum.*allows no'
-check resources_are db limits.memory 64Mi 64Mi 64Mi
+assert resources_are db limits.memory 64Mi 64Mi 64Mi
 When the PDB allows one disruption
 patch pdb quorum '{"spec":{"minAvailable":2}}'
 wait_until 180 completed db
 Then each restart has its hooks
-check steps_were db beforeUpdate:1 afterUpdate:1 beforeUpdate:0 afterUpdate:0 beforeUpdate:2 afterUpdate:2
+assert steps_were db beforeUpdate:1 afterUpdate:1 beforeUpdate:0 afterUpdate:0 beforeUpdate:2 afterUpdate:2
 When the CPU and the image change together
 from_now
 edit db resources.limits.cpu=500m image=app:v2
 wait_until 180 completed db
 Then the hooks surround the image patch
-check steps_were db beforeUpdate:1 update:1 afterUpdate:1 beforeUpdate:0 update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2
-check uids_are db "$uids"
-check always_ready db 2
+assert steps_were db beforeUpdate:1 update:1 afterUpdate:1 beforeUpdate:0 update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2
+assert uids_are db "$uids"
+assert always_ready db 2

@@ -10,10 +10,10 @@ When they get less
 edit db resources.limits.memory=32Mi
 wait_until 120 completed db
 Then each restarted once, one at a time
-check resources_are db limits.memory 32Mi 32Mi 32Mi
-check restarts_are db 1 1 1
-check uids_are db "$uids"
-check always_ready db 2
+assert resources_are db limits.memory 32Mi 32Mi 32Mi
+assert restarts_are db 1 1 1
+assert uids_are db "$uids"
+assert always_ready db 2
 And each was out of service when its spec changed
-check is "False False False" "$(pod_events | gojq -sr 'map(.object | select(.spec.containers[0].resources.limits.memory == "32Mi"))
+assert is "False False False" "$(pod_events | gojq -sr 'map(.object | select(.spec.containers[0].resources.limits.memory == "32Mi"))
     | group_by(.metadata.name) | map(.[0].status.conditions[] | select(.type == "Ready") | .status) | join(" ")')"

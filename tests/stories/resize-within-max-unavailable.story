@@ -19,5 +19,5 @@ behave db-3 ok
 behave db-2 ok
 wait_until 120 completed db
 Then the same pods have the newest value
-check resources_are db limits.cpu 300m 300m 300m 300m 300m
-check uids_are db "$uids"
+assert resources_are db limits.cpu 300m 300m 300m 300m 300m
+assert uids_are db "$uids"

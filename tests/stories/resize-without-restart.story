@@ -14,27 +14,27 @@ When the partition is lowered
 edit db partition=0
 wait_until completed db
 Then all have the new values, and none restarted or left service
-check resources_are db limits.memory 128Mi 128Mi 128Mi
-check resources_are db limits.cpu 400m 400m 400m
-check restarts_are db 0 0 0
-check always_ready db 3
+assert resources_are db limits.memory 128Mi 128Mi 128Mi
+assert resources_are db limits.cpu 400m 400m 400m
+assert restarts_are db 0 0 0
+assert always_ready db 3
 When the CPU and the image change together
 edit db image=app:v2 resources.limits.cpu=300m
 wait_until 120 completed db
 Then no pod got the image before its kubelet had reported the resize
-check is "" "$(pod_events | gojq -r '.object | select(.spec.containers[0].image == "app:v2" and
+assert is "" "$(pod_events | gojq -r '.object | select(.spec.containers[0].image == "app:v2" and
     .status.containerStatuses[0].resources.limits.cpu != "300m") | .metadata.name')"
-check restarts_are db 1 1 1
+assert restarts_are db 1 1 1
 When that is undone
-check neosetctl undo db
+assert neosetctl undo db
 wait_until 120 completed db
 Then the same pods have the earlier values
-check resources_are db limits.cpu 400m 400m 400m
-check uids_are db "$uids"
-check always_ready db 2
+assert resources_are db limits.cpu 400m 400m 400m
+assert uids_are db "$uids"
+assert always_ready db 2
 When the memory limit falls
 edit db resources.limits.memory=64Mi
 wait_until 120 completed db
 Then the pods are recreated
-check lived db-0 '^2$'
-check event_says 'the memory limit of container app falls'
+assert lived db-0 '^2$'
+assert event_says 'the memory limit of container app falls'

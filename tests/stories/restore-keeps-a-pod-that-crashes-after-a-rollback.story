@@ -21,8 +21,8 @@ wait_until gone neoset db
 stop_controller
 neoset db replicas=2
 Then the plan recreates no pod
-check plan_says db '"object",'
-check not plan_says db recreate
+assert plan_says db '"object",'
+assert not plan_says db recreate
 And neither does the controller
 start_controller
 wait_until 120 reports db RetriesSuspended NeverFullyAvailable

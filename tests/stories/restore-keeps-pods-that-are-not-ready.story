@@ -22,14 +22,14 @@ restored=$(uids db)
 neoset db replicas=2 timeout=2 podManagementPolicy=Parallel image=app:v2
 Then only db-0 counts as being updated, and both pods stay past their deadline
 wait_until 120 message_says db 'db-0.*not recreated, because the NeoSet has never been fully available'
-check status_is db 'leftStableOrdinals | join(" ")' 0
-check reports db RetriesSuspended NeverFullyAvailable
-[[ $SERVER_HAS != *clock* ]] || check why_says db 'RetriesSuspended is True.*Next: kubectl logs -c app db-0'
+assert status_is db 'leftStableOrdinals | join(" ")' 0
+assert reports db RetriesSuspended NeverFullyAvailable
+[[ $SERVER_HAS != *clock* ]] || assert why_says db 'RetriesSuspended is True.*Next: kubectl logs -c app db-0'
 stays 15 uids_are db "$restored"
 When they become Ready
 behave db-0 ok
 behave db-1 ok
 Then the NeoSet settles on them
 wait_until 120 settled db
-check uids_are db "$restored"
-check condition_is db RetriesSuspended ""
+assert uids_are db "$restored"
+assert condition_is db RetriesSuspended ""

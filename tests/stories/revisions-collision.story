@@ -12,6 +12,6 @@ When the set is made again
 neoset db
 wait_until settled db 3
 Then it has another revision, and the stranger is untouched
-check not status_is db currentRevisionName "$taken"
-check status_is db collisionCount 1
-check is thing "$(get revision "$taken" .data.other)"
+assert not status_is db currentRevisionName "$taken"
+assert status_is db collisionCount 1
+assert is thing "$(get revision "$taken" .data.other)"

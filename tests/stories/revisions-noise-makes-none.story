@@ -17,12 +17,12 @@ patch neoset db '{"metadata":{"labels":{"team":"a"},"annotations":{"note":"b"}}}
 wait_until ready_are db 3
 pause_for 3
 Then there is one revision, and no pod was written
-check revisions_are db 1
-check is "$before" "$(list pod '[.[].metadata.resourceVersion] | join(" ")')"
+assert revisions_are db 1
+assert is "$before" "$(list pod '[.[].metadata.resourceVersion] | join(" ")')"
 When the controller is started anew
 kill_controller
 start_controller
 pause_for 5
 Then that is still so
-check revisions_are db 1
-check is "$before" "$(list pod '[.[].metadata.resourceVersion] | join(" ")')"
+assert revisions_are db 1
+assert is "$before" "$(list pod '[.[].metadata.resourceVersion] | join(" ")')"

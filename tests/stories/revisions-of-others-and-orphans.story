@@ -19,6 +19,6 @@ neoset db
 Then it comes to that image in place, with the same pods
 wait_until 120 settled db 3
 wait_until images_are db app:v1 app:v1 app:v1
-check uids_are db "$uids"
+assert uids_are db "$uids"
 And what belongs to others is untouched
-check is other "$(get revision db-foreign .metadata.ownerReferences[0].name)"
+assert is other "$(get revision db-foreign .metadata.ownerReferences[0].name)"

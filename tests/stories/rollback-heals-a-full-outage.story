@@ -27,29 +27,29 @@ set_image image app:v1
 edit setting "$conf:c1"
 set_image new app:v3
 Then undo says what will happen
-check grep -q 'restarts running pods 20 s apart.*spares the last one.*neosetctl pause undone' "$folder/undo"
-check grep -q 'will wait: undone-0.*kubectl delete pod undone-0' "$folder/undo"
+assert grep -q 'restarts running pods 20 s apart.*spares the last one.*neosetctl pause undone' "$folder/undo"
+assert grep -q 'will wait: undone-0.*kubectl delete pod undone-0' "$folder/undo"
 And one pod goes at once, and a second once the first has had its time
 for set in undone image again setting; do wait_until 15 have_template "$set" 1; done
 stays 10 have_template image 1
 for set in undone image again; do wait_until 30 have_template "$set" 2; done
 stays 30 images_are image app:v1 app:v1 app:v2
-check why_says image 'no longer ready; the pod is updated once .* in memory.*kubectl delete pod image-2'
-check message_says setting 'kubectl delete pod setting-1'
+assert why_says image 'no longer ready; the pod is updated once .* in memory.*kubectl delete pod image-2'
+assert message_says setting 'kubectl delete pod setting-1'
 When the last pod of one NeoSet is deleted
-check have_template undone 2
+assert have_template undone 2
 delete pod undone-0
 Then it returns on the template
 wait_until 20 have_template undone 3
 And the others stall at their deadline, and name the pod to delete
 for set in image again; do wait_until 200 phase_is "$set" Failed; done
 for set in image again; do stays 30 have_template "$set" 2; done
-check is True "$(observed image '.conditions[] | select(.type == "Stalled" and (.message | test("kubectl delete pod image-2"))).status')"
-check neosetctl_ends_with 3 status again -w
-check grep -q 'kubectl delete pod again-0' "$folder/status"
+assert is True "$(observed image '.conditions[] | select(.type == "Stalled" and (.message | test("kubectl delete pod image-2"))).status')"
+assert neosetctl_ends_with 3 status again -w
+assert grep -q 'kubectl delete pod again-0' "$folder/status"
 wait_until have_template new 1
 stays 30 have_template new 1
-check have_template setting 1
+assert have_template setting 1
 When that pod is deleted
 delete pod again-0
 Then it returns on the template, although the rollback has failed

@@ -22,8 +22,8 @@ Then each is left alone
 pause_for 14
 behave single-0 ok
 pause_for 90
-for set in probed plain hooked; do check pod_is "$set-0" '.spec.containers[0].env[0].value' debug; done
-check message_says probed 'To stop it now, run kubectl delete pod probed-0'
+for set in probed plain hooked; do assert pod_is "$set-0" '.spec.containers[0].env[0].value' debug; done
+assert message_says probed 'To stop it now, run kubectl delete pod probed-0'
 And gets its hook once it is Ready
 behave hooked-0 ok
-for set in hooked single; do wait_until 120 completed "$set" && check steps_match "$set" 'beforeUpdate:0 delete:0'; done
+for set in hooked single; do wait_until 120 completed "$set" && assert steps_match "$set" 'beforeUpdate:0 delete:0'; done

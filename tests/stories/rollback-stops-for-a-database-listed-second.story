@@ -15,7 +15,7 @@ pause_for 8
 When no pod is Ready, and a rollback makes the database exit
 for pod in db-{0,1,2}; do behave "$pod" never-ready,crash-last; done
 pause_for 10
-check neosetctl undo db
+assert neosetctl undo db
 And it does so in a new pod too
 wait_until 120 pod_is db-2 .status.phase Pending
 behave db-2 never-ready,crash-last

@@ -11,7 +11,7 @@ pause_for 8
 When no pod is Ready, and a rollback makes the sidecar exit
 for pod in db-{0,1,2}; do behave "$pod" never-ready,crash-last; done
 pause_for 10
-check neosetctl undo db
+assert neosetctl undo db
 Then the status names that container, and the next pod keeps running
 wait_until 120 message_says db 'the rollback has failed.*container sidecar of db-2 exited'
 stays 90 pod_is db-1 '.spec.containers[0].image' app:v2

@@ -16,11 +16,11 @@ And the first loses a pod
 delete pod db-a-0
 Then that pod keeps its version
 wait_until restarts_are db-a 0 1
-check images_are db-a app:v2 app:v2
+assert images_are db-a app:v2 app:v2
 When the first is stopped and started
 scale db-a 0
 wait_until pods_are db-a ""
 scale db-a 2
 Then both pods keep it
 wait_until restarts_are db-a 0 0
-check images_are db-a app:v2 app:v2
+assert images_are db-a app:v2 app:v2

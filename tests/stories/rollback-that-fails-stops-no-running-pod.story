@@ -17,12 +17,12 @@ for set in whole part; do set_image "$set" app:v1; done
 Then each stops at its first pod
 wait_until images_are whole app:v2 app:v2 app:v1
 stays 90 images_are whole app:v2 app:v2 app:v1
-check images_are part app:v1 app:v2 app:v1
+assert images_are part app:v1 app:v2 app:v1
 And the status and the commands say why
-check message_says whole "whole-1 will be updated once .* the rollback has failed.*kubectl delete pod whole-1"
-check why_says whole 'the pod is updated once [^;]* the rollback has failed'
+assert message_says whole "whole-1 will be updated once .* the rollback has failed.*kubectl delete pod whole-1"
+assert why_says whole 'the pod is updated once [^;]* the rollback has failed'
 get neoset whole '{apiVersion, kind, metadata: {name: .metadata.name}, spec}' >"$folder/manifest"
-check matches 'the rollback has failed' "$(neosetctl plan -f "$folder/manifest" 2>&1)"
+assert matches 'the rollback has failed' "$(neosetctl plan -f "$folder/manifest" 2>&1)"
 When the dependency is back
 for pod in {whole,part}-{0,1}; do behave "$pod" ok; done
 Then a majority serves

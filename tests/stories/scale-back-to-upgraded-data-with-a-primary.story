@@ -16,5 +16,5 @@ from_now
 scale db 3
 wait_until 120 pods_are db "0 1 2"
 Then the canary returns on the new version, and the other on the old one
-check images_were db-1 app:v2
-check images_are db app:v1 app:v2 app:v1
+assert images_were db-1 app:v2
+assert images_are db app:v1 app:v2 app:v1

@@ -17,6 +17,6 @@ from_now
 scale db 4
 wait_until 120 status_is db doneOrdinals '[2,3]'
 Then the one with its old PVC never runs the old version
-check images_were db-2 app:v2
-check images_were db-3 app:v1 app:v2
-check status_is db scaledAwayOrdinals null
+assert images_were db-2 app:v2
+assert images_were db-3 app:v1 app:v2
+assert status_is db scaledAwayOrdinals null

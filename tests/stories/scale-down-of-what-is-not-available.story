@@ -6,7 +6,7 @@ neoset db replicas=2 minReadySeconds=5
 wait_until settled db 2
 scale db 3
 wait_until pod_ready db-2
-check status_is db availableReplicas 2
+assert status_is db availableReplicas 2
 When two are wanted
 scale db 2
 Then the third goes at once

@@ -15,4 +15,4 @@ wait_until pod_ready db-1 False
 scale db 2
 Then db-2 serves until db-1 is back
 wait_until 120 pods_are db "0 1"
-check steps_match db '^update:1 delete:2'
+assert steps_match db '^update:1 delete:2'

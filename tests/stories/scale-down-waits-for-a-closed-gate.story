@@ -11,7 +11,7 @@ scale db 1
 Then the only Ready member and its PVC stay
 wait_until message_says db 'db-0.*readiness to Containers'
 stays 5 claims_are data-db-0 data-db-1
-check not terminating pod db-1
+assert not terminating pod db-1
 When db-0 is in sync
 as_planned set_gate db-0 True
 Then db-1 goes

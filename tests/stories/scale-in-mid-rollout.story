@@ -12,5 +12,5 @@ scale db 3
 Then the highest two go, and the rest is updated
 wait_until completed db
 wait_until pods_are db "0 1 2"
-check images_are db app:v2 app:v2 app:v2
-check status_is db doneOrdinals '[0,1,2]'
+assert images_are db app:v2 app:v2 app:v2
+assert status_is db doneOrdinals '[0,1,2]'

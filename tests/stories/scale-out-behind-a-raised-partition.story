@@ -18,4 +18,4 @@ When the partition is lowered to 0
 edit db partition=0
 Then everything completes
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2 app:v2 app:v2

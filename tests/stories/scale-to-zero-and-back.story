@@ -8,9 +8,9 @@ claims=$(list claim 'map(.metadata.uid) | sort | join(" ")')
 When there shall be none
 scale db 0
 wait_until pods_are db ""
-check claims_are data-db-0 data-db-1
+assert claims_are data-db-0 data-db-1
 When there shall be two
 scale db 2
 wait_until ready_are db 2
 Then the claims are the same
-check is "$claims" "$(list claim 'map(.metadata.uid) | sort | join(" ")')"
+assert is "$claims" "$(list claim 'map(.metadata.uid) | sort | join(" ")')"

@@ -12,9 +12,9 @@ wait_until status_is db targetImage app:v3
 edit db image=app:v2 replicas=3
 Then only the pod below the partition starts on the old image
 wait_until ready_are db 3
-check images_were db-0 app:v1
-check images_were db-1 app:v2
-check images_were db-2 app:v2
+assert images_were db-0 app:v1
+assert images_were db-1 app:v2
+assert images_were db-2 app:v2
 And the rollout can be finished and undone
 edit db partition=0
 wait_until completed db

@@ -15,14 +15,14 @@ delete pod db-1
 wait_until lived db-1 2
 wait_until pod_ready db-1
 wait_until ready_are db 3
-check images_were db-1 app:v2
+assert images_were db-1 app:v2
 When the partition is lowered for a bad image and the lowest pod is lost
 edit db partition=0 image=app:crash1
 wait_until images_are db app:v1 app:v2 app:crash1
 delete pod db-0
 Then it comes back on the image that it ran
 wait_until lived db-0 2
-check images_were db-0 app:v1
+assert images_were db-0 app:v1
 wait_until pod_ready db-0
 set_image db app:v2
 wait_until completed db

@@ -19,21 +19,21 @@ When all are scaled to 0 and back
 for set in $sets; do scale "$set" 0; done
 for set in $sets; do wait_until pods_are "$set" ""; done
 for set in unready held paused; do wait_until status_is "$set" coldStart Due; done
-check not phase_is held Completed
+assert not phase_is held Completed
 edit paused pause=true
 from_now
 for set in $sets; do scale "$set" 3; done
 for set in $sets; do wait_until pods_are "$set" "0 1 2"; done
 
 Then only the members that nothing holds back start on the template
-for ordinal in 0 1 2; do check images_were "unready-$ordinal" app:unready; done
-check images_were held-2 app:v2
-for set in held paused crashed hooked; do check images_were "$set-0" app:v1; done
+for ordinal in 0 1 2; do assert images_were "unready-$ordinal" app:unready; done
+assert images_were held-2 app:v2
+for set in held paused crashed hooked; do assert images_were "$set-0" app:v1; done
 wait_until status_is unready coldStart Allowed
 When the partition goes
 edit held partition=0
 wait_until completed held
-check status_is held coldStart null
+assert status_is held coldStart null
 
 When a release has missed its deadline in the first NeoSet of an order, and both are stopped
 for set in $sets; do scale "$set" 0; done

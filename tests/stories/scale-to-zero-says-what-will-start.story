@@ -13,7 +13,7 @@ Then each names the old version
 for set in $sets; do wait_until why_says "$set" "will start on .*app:v1.*neosetctl restart $set"; done
 When the user follows that advice
 for set in $sets; do neosetctl restart "$set" >/dev/null && pause_for 3; done
-check message_says db-b "While an earlier NeoSet .* will start on app:v1.*neosetctl skip-order db-b"
+assert message_says db-b "While an earlier NeoSet .* will start on app:v1.*neosetctl skip-order db-b"
 neosetctl skip-order db-b >/dev/null
 pause_for 12
 for set in $sets; do scale "$set" 3; done

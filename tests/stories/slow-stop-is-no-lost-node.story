@@ -8,4 +8,4 @@ When its image changes
 set_image db app:v2
 Then the rollout completes, and no node is blamed
 wait_until 240 completed db
-check not event_says NodeLost
+assert not event_says NodeLost

@@ -6,22 +6,22 @@ Given three pods at rest
 neoset db
 wait_until settled db 3
 Then the status ends at once
-check status_ends db
+assert status_ends db
 When the fence holds two of them back
 edit db partition=2
 set_image db app:v2
 wait_until status_is db doneOrdinals '[2]'
 Then it ends
-check status_ends db
+assert status_ends db
 When the set is paused
 edit db pause=true
 wait_until phase_is db Paused
 Then it ends too
-check status_ends db
+assert status_ends db
 And also where the set is named as kubectl names it
-check status_ends neo/db
+assert status_ends neo/db
 When the pause alone holds pods back
 edit db partition=0
 Then it is waited for no longer than is asked
-check neosetctl_ends_with 1 status db -w --timeout 1s
-check grep -q "not done within --timeout" "$folder/status"
+assert neosetctl_ends_with 1 status db -w --timeout 1s
+assert grep -q "not done within --timeout" "$folder/status"

@@ -5,21 +5,21 @@ needs clock behaviours
 Given three pods at rest
 neoset db timeout=2
 wait_until settled db 3
-check status_ends db
+assert status_ends db
 When the image is one that crashes
 set_image db app:crash
 # No deadline is held to be over within a minute of the first sight of a pod.
 wait_until 120 phase_is db Failed
 Then status, why and the wait for it end with a code of their own
-check neosetctl_ends_with 3 status db -w
-check neosetctl_ends_with 3 status db
-check neosetctl_ends_with 3 why db
+assert neosetctl_ends_with 3 status db -w
+assert neosetctl_ends_with 3 status db
+assert neosetctl_ends_with 3 why db
 When a good template is applied
 set_image db app:v2
 wait_until 120 completed db
 Then nothing has failed any more
-check status_ends db
-check neosetctl_ends_with 0 why db
+assert status_ends db
+assert neosetctl_ends_with 0 why db
 
 Given a watch of a release whose canary does not become ready
 neoset web replicas=1 podManagementPolicy=Parallel
@@ -32,11 +32,11 @@ watched_with() { # IMAGE CODE: the watch ends with that code after the template 
     wait_until test -s "$folder/watch"
     set_image web "$1"
     wait "$watch" || code=$?
-    check is "$2" "$code"
+    assert is "$2" "$code"
     wait_until completed web
 }
 Then it fails after a rollback, and follows a fix
 watched_with app:v1 3
-check grep -q 'was rolled back' "$folder/watch"
+assert grep -q 'was rolled back' "$folder/watch"
 rm "$folder/watch"
 watched_with app:v2 0

@@ -10,7 +10,7 @@ When a canary is asked for
 edit db image=app:v2 updateStrategy.partition=2
 wait_until message_says db 'dry run of the new template did not complete'
 Then status -w waits until its time is over, and shows no way back
-check neosetctl_ends_with 1 status db -w --timeout 2s
-check is 0 "$(neosetctl status db | grep -c 'back to')"
+assert neosetctl_ends_with 1 status db -w --timeout 2s
+assert is 0 "$(neosetctl status db | grep -c 'back to')"
 wait_until 90 condition_is db Stalled True
-check is 1 "$(neosetctl status db | grep -c 'Next: kubectl edit')"
+assert is 1 "$(neosetctl status db | grep -c 'Next: kubectl edit')"

@@ -9,4 +9,4 @@ When its template asks for 2Gi
 edit db volumeClaimTemplates.0.spec.resources.requests.storage=2Gi
 Then that is why it stands still
 wait_until condition_is db Stalled True
-check matches "is waiting: .*data-db-0.*Next: kubectl describe neo/db" "$(neosetctl why db)"
+assert matches "is waiting: .*data-db-0.*Next: kubectl describe neo/db" "$(neosetctl why db)"

@@ -8,7 +8,7 @@ set_image db app:v2
 Then no pod changes
 wait_until message_says db '3 pods are not updated yet.*OnDelete'
 stays 5 images_are db app:v1 app:v1 app:v1
-check matches 'updated when you delete it' "$(neosetctl status db)"
+assert matches 'updated when you delete it' "$(neosetctl status db)"
 When the lowest pod is deleted
 delete pod db-0
 Then only that pod is updated
@@ -19,7 +19,7 @@ When the others are deleted
 delete pod db-1
 delete pod db-2
 wait_until completed db
-check images_are db app:v2 app:v2 app:v2
+assert images_are db app:v2 app:v2 app:v2
 When the strategy becomes InPlace halfway through the next update
 set_image db app:v1
 wait_until message_says db '3 pods are not updated yet'
@@ -29,5 +29,5 @@ uids=$(uids db)
 edit db updateStrategy.type=InPlace
 Then the controller finishes it in place
 wait_until completed db
-check images_are db app:v1 app:v1 app:v1
-check is "$uids" "$(uids db)"
+assert images_are db app:v1 app:v1 app:v1
+assert is "$uids" "$(uids db)"

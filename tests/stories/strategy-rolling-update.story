@@ -8,13 +8,13 @@ When the image changes
 set_image db app:v2
 Then the rollingUpdate fields win, and the advice names them
 wait_until message_says db 'lower spec.updateStrategy.rollingUpdate.partition'
-check images_are db app:v1 app:v1 app:v2
-check list_is neoset '.[0].status.effectiveMaxUnavailable' 2
+assert images_are db app:v1 app:v1 app:v2
+assert list_is neoset '.[0].status.effectiveMaxUnavailable' 2
 edit db updateStrategy.rollingUpdate.partition=0 partition=3
 wait_until completed db
-check is "$uids" "$(uids db)"
+assert is "$uids" "$(uids db)"
 When an annotation changes
 edit db annotation.hash=b
 wait_until completed db
 Then every pod is recreated
-for uid in $uids; do check not matches "$uid" "$(uids db)"; done
+for uid in $uids; do assert not matches "$uid" "$(uids db)"; done

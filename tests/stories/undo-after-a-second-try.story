@@ -9,11 +9,11 @@ set_image db app:v2
 wait_until completed db
 When it is undone twice, with another edit in between
 edit db partition=1
-check matches 'will wait: db-0: partition 1' "$(undo)"
+assert matches 'will wait: db-0: partition 1' "$(undo)"
 wait_until reports db Ready PartitionReached
 edit db revisionHistoryLimit=7
 Then the second undo does nothing
-check matches 'already has the template.*exit 0' "$(undo | tr '\n' ' ')"
+assert matches 'already has the template.*exit 0' "$(undo | tr '\n' ' ')"
 edit db partition=0
 wait_until completed db
 
@@ -21,8 +21,8 @@ When the release is tried again
 edit db image=app:v2 partition=1
 wait_until images_are db app:v1 app:v2
 Then undo refuses, and names the way back
-check matches 'to-revision 3 .*exit 2' "$(undo | tr '\n' ' ')"
-check not matches Warning "$(undo --to-revision 3)"
+assert matches 'to-revision 3 .*exit 2' "$(undo | tr '\n' ' ')"
+assert not matches Warning "$(undo --to-revision 3)"
 wait_until images_are db app:v1 app:v1
 
 When another tool later returns to the revision of that undo
@@ -32,4 +32,4 @@ wait_until completed db
 edit db image=app:v1 partition=1
 wait_until images_are db app:v2 app:v1
 Then undo does not take that rollout for its own
-check matches 'exit 2' "$(undo)"
+assert matches 'exit 2' "$(undo)"

@@ -12,8 +12,8 @@ When a person goes back
 neosetctl undo db
 wait_until completed db
 Then the template is the old one to the byte
-check is "$old" "$(get neoset db '.spec.template')"
-check status_is db currentRevisionName "$first"
-check revisions_are db 2
-check status_is db currentRevision 3
-check is "null null null" "$(pods db 'map([.spec.volumes[] | select(.name == "cache")][0].configMap | tostring) | join(" ")')"
+assert is "$old" "$(get neoset db '.spec.template')"
+assert status_is db currentRevisionName "$first"
+assert revisions_are db 2
+assert status_is db currentRevision 3
+assert is "null null null" "$(pods db 'map([.spec.volumes[] | select(.name == "cache")][0].configMap | tostring) | join(" ")')"

@@ -9,12 +9,12 @@ wait_until settled db
 set_image db app:v2
 wait_until reports db Ready PartitionReached
 Then nothing holds its rollback
-check not undo_says Warning
+assert not undo_says Warning
 
 When the NeoSet is paused
 edit db pause=true
 Then undo says so
-check undo_says 'will wait: db-2: paused'
+assert undo_says 'will wait: db-2: paused'
 
 When its PodDisruptionBudget allows no disruption
 pdb all 3 db
@@ -27,7 +27,7 @@ edit db updateStrategy.podDisruptionBudget=null
 behave db-0 node-lost
 wait_until 120 status_is db readyReplicas 2
 Then undo names that pod
-check undo_says 'will wait: .*db-0 is '
+assert undo_says 'will wait: .*db-0 is '
 
 When the readiness gate of a load balancer keeps such a pod unready
 balancer() {
@@ -43,4 +43,4 @@ wait_until reports web Ready PartitionReached
 balancer web-0 False
 wait_until status_is web readyReplicas 1
 Then undo names it too
-check matches 'will wait: web-1: .*once web-0 is Ready' "$(neosetctl undo web --dry-run 2>&1)"
+assert matches 'will wait: web-1: .*once web-0 is Ready' "$(neosetctl undo web --dry-run 2>&1)"

@@ -1,11 +1,17 @@
 # shellcheck shell=bash disable=SC2154,SC2120 # test.sh sets the variables, and the tests pass the optional arguments
 # SPDX-License-Identifier: Apache-2.0
-# Assertions, cases and the report, for test.sh. The counts are in a file, so subshells and background cases count too.
+# Adds assertions and cases to tests/lib/checks.sh, for test.sh. The counts are in a file, so subshells and background cases count too.
+. tests/lib/checks.sh
 
 counts=$state/counts
 : >"$counts"
 count() { echo "$1 $2" >>"$counts"; } # PASSED FAILED
-add_counts() {                        # LINE: the last line of another test. Anything but "N passed, N failed" is a failure.
+count_pass() { count 1 0; }
+count_failure() {
+    count 0 1
+    say "FAILED in namespace $ns, $*"
+}
+add_counts() { # LINE: the last line of another test. Anything but "N passed, N failed" is a failure.
     [[ $1 =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed ]] || BASH_REMATCH=('' 0 1)
     count "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"
 }
@@ -24,21 +30,15 @@ try() {                                # COMMAND...: sets $code, and $output to 
 
 # --- after a failure of these, the case goes on ---
 
-count_failure() {
-    count 0 1
-    say "FAILED in namespace $ns, $*"
-}
-check() { if [ "$2" = "$3" ]; then count 1 0; else count_failure "$1: expected '$2', got '$3'"; fi; }        # WHAT EXPECTED ACTUAL
-check_match() { if [[ $3 =~ $2 ]]; then count 1 0; else count_failure "$1: expected /$2/, got '$3'"; fi; } # WHAT REGEX ACTUAL
-exits() {                                                                                                  # CODE COMMAND...
+exits() { # CODE COMMAND...
     try "${@:2}"
-    if [ "$code" = "$1" ]; then count 1 0; else count_failure "${*:2}: exit code $code, not $1: $(tail -n 12 <<<"$output")"; fi
+    if [ "$code" = "$1" ]; then count_pass; else count_failure "${*:2}: exit code $code, not $1: $(tail -n 12 <<<"$output")"; fi
 }
 must() { exits 0 "$@"; }
-said() { check_match 'the output' "$1" "$output"; } # REGEX
-not_said() { if [[ $output =~ $1 ]]; then count_failure "the output has /$1/: $output"; else count 1 0; fi; }
+said() { is_match 'the output' "$1" "$output"; } # REGEX
+not_said() { if [[ $output =~ $1 ]]; then count_failure "the output has /$1/: $output"; else count_pass; fi; }
 await() { # SECONDS WHAT COMMAND...
-    if wait_for "$@"; then count 1 0; else count_failure "$2; status: $(k get neosets -o 'jsonpath={.items[*].status}' 2>&1)"; fi
+    if wait_for "$@"; then count_pass; else count_failure "$2; status: $(k get neosets -o 'jsonpath={.items[*].status}' 2>&1)"; fi
 }
 
 # --- a failure of these ends the case ---
@@ -86,7 +86,7 @@ run_cases() { # CASE...
     for each_case; do
         case_began=$EPOCHREALTIME
         $each_case >>"$state/cases.log"
-        count 1 0
+        count_pass
         say "ran ${each_case#case_} ($(seconds_since "$case_began") s)"
     done
     trap - ERR

@@ -17,7 +17,7 @@ await_completion() { await "${1:-$PATIENCE}" 'phase Completed' status_is phase C
 
 check_plan_rows() { # MANIFEST COUNT PATTERN: that many pods have this action and reason in `neosetctl plan`
     try ctl plan -f "$1"
-    check "rows with '$3' in $output" "$2" "$(grep -cE "mysql-[0-9]+ +$3" <<<"$output")"
+    is "rows with '$3' in $output" "$2" "$(grep -cE "mysql-[0-9]+ +$3" <<<"$output")"
 }
 
 # Writes each change of a pod to log/stamp.log with its time of arrival, so a comparison does not depend on the pods' timestamps.
@@ -33,5 +33,5 @@ check_watch_agrees() { # outages|failovers
     audit export "$1" -o jsonl >"$state/$1.jsonl"
     jq -n --slurpfile events "$state/log/stamp.log" --slurpfile "$1" "$state/$1.jsonl" -f "tests/e2e/lib/$1.jq" >"$state/$1.json"
     jq -r '.[] | "  \(.pod // .change): watched \(.watched) s, recorded \(.recorded) s, \(.bound)"' "$state/$1.json" >&2
-    check "$1 that disagree" "" "$(jq -c '.[] | select(.agrees | not)' "$state/$1.json")"
+    is "$1 that disagree" "" "$(jq -c '.[] | select(.agrees | not)' "$state/$1.json")"
 }

@@ -38,7 +38,7 @@ case_kafka_cannot_check() {
     use_kafka_stubs
     set_quorum 90000 90000
     waits_for 'a response on port 9095: .*No such file' 1 PRESET_KAFKA_PORT=9095 PRESET_KAFKA_PROPERTIES=security.protocol=SSL
-    check "the last property" security.protocol=SSL "$(tail -n 1 "$E2E_STATE/kafka-topics.sh.properties")"
+    is "the last property" security.protocol=SSL "$(tail -n 1 "$E2E_STATE/kafka-topics.sh.properties")"
     set_partition unknown unknown
     ends 1 'Cannot read this line' 1
     ends 1 'db-3 is node 3, but the voters are 0 1 2' 3
@@ -63,5 +63,5 @@ case_kafka_login() {
     set_partition 0,1,2 0,1
     ends 0 'without SASL.*KAFKA_INTER_BROKER_PASSWORD' 2
     ends 0 '^db-2 can restart, and node 0 is the active controller.$' 2 KAFKA_INTER_BROKER_{USER=member,PASSWORD=secret}
-    check "the logins in the properties" 1 "$(grep -c 'username="member" password="secret";' "$E2E_STATE/kafka-topics.sh.properties")"
+    is "the logins in the properties" 1 "$(grep -c 'username="member" password="secret";' "$E2E_STATE/kafka-topics.sh.properties")"
 }

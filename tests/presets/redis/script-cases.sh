@@ -7,7 +7,7 @@ use_redis() { # VERSION
     PATH=$cache/redis-$1/bin:$PATH
 }
 redis() { redis-cli -e -h "127.0.0.$1" "${@:2}"; }
-says() { [[ $(redis "${@:2}") =~ $1 ]]; } # REGEX MEMBER COMMAND...
+redis_says() { [[ $(redis "${@:2}") =~ $1 ]]; } # REGEX MEMBER COMMAND...
 role() { redis "$1" role | sed -n 1p; }
 
 # Adds lines to the configuration of redis-N or sentinel-N, and starts it again. With $tls, a TLS port is open too.
@@ -30,9 +30,9 @@ start_sentinels() { # [NAME of the primary, which is member 1] [SENTINEL_LINE...
     for n in 1 2 3; do
         restart "redis-$n" 'repl-diskless-sync no' "replica-announce-ip 127.0.0.$n" "$([ $n = 1 ] || echo "replicaof $primary")"
     done
-    for n in 2 3; do eventually says connected $n role; done
+    for n in 2 3; do eventually redis_says connected $n role; done
     for n in 1 2 3; do restart "sentinel-$n" "${@:2}" "sentinel announce-ip 127.0.0.$n" "sentinel monitor db $primary 2"; done
-    for n in 1 2 3; do eventually says 'status=ok.*slaves=2,sentinels=3' $n -p 26379 info sentinel; done
+    for n in 1 2 3; do eventually redis_says 'status=ok.*slaves=2,sentinels=3' $n -p 26379 info sentinel; done
 }
 
 start_shards() { # REPLICAS of each of three primaries
@@ -42,9 +42,9 @@ start_shards() { # REPLICAS of each of three primaries
     # shellcheck disable=SC2046,SC2086 # lists of flags and addresses
     redis-cli ${tls:-} --cluster create $(seq -f "127.0.0.%g:${replication_port:-6379}" $members) \
         --cluster-replicas "$1" --cluster-yes >/dev/null
-    for n in $(seq $members); do eventually says cluster_state:ok "$n" cluster info; done
-    for n in $(seq 4 $members); do eventually says connected "$n" role; done
-    for n in $(seq $members); do eventually says "(slave.*){$((3 * $1))}" "$n" cluster nodes; done
+    for n in $(seq $members); do eventually redis_says cluster_state:ok "$n" cluster info; done
+    for n in $(seq 4 $members); do eventually redis_says connected "$n" role; done
+    for n in $(seq $members); do eventually redis_says "(slave.*){$((3 * $1))}" "$n" cluster nodes; done
 }
 
 in_prestop=(NEOSET_HOOK= NEOSET_PEERS= NEOSET_REPLICAS= NEOSET_MAY_POSTPONE=)
@@ -52,10 +52,10 @@ in_prestop=(NEOSET_HOOK= NEOSET_PEERS= NEOSET_REPLICAS= NEOSET_MAY_POSTPONE=)
 expect_saved_switchover() {
     ends 0 '' "$members" NEOSET_MAY_POSTPONE=true
     ends 75 '' 1 NEOSET_MAY_POSTPONE=true
-    check "a postponed pod's role" master "$(role 1)"
+    is "a postponed pod's role" master "$(role 1)"
     ends 0 'switching over' 1
     restart redis-1
-    check "the former primary's role after a restart" slave "$(role 1)"
+    is "the former primary's role after a restart" slave "$(role 1)"
 }
 case_sentinel_redis_6() { use_redis 6.2.6; start_sentinels; expect_saved_switchover; }
 case_sentinel_valkey() {
@@ -80,14 +80,14 @@ case_sentinel_tls_beside_plain() {
     use_tls
     start_sentinels
     ends 0 'switching over' 1
-    check "the port that the former primary copies from" 6385 "$(redis 1 role | sed -n 3p)"
-    eventually says connected 1 role
+    is "the port that the former primary copies from" 6385 "$(redis 1 role | sed -n 3p)"
+    eventually redis_says connected 1 role
 }
 expect_switchover_through_tls() {
     refuse --append --match multiport --dports 6379,26379
     ends 0 'switching over' 1 PRESET_REDIS_PORT=6385 PRESET_SENTINEL_PORT=26385 "PRESET_REDIS_CLI_FLAGS=$tls"
     iptables --flush
-    check "the former primary's role" slave "$(role 1)"
+    is "the former primary's role" slave "$(role 1)"
 }
 case_sentinel_tls_only() { use_tls; start_sentinels; expect_switchover_through_tls; }
 case_cluster_tls_only() { use_tls; start_shards 1; expect_switchover_through_tls; }
@@ -102,7 +102,7 @@ expect_wait_for_network() {
     eventually grep -q "connection to 127.0.0.$members" "$E2E_STATE/out"
     iptables --flush
     wait $!
-    check "what else the hook says" '' "$(sed /^Waiting/d "$E2E_STATE/out")"
+    is "what else the hook says" '' "$(sed /^Waiting/d "$E2E_STATE/out")"
 }
 case_sentinel_late_network() { start_sentinels; expect_wait_for_network; }
 case_cluster_late_network() { start_shards 1; expect_wait_for_network; }
@@ -113,10 +113,10 @@ case_sentinel_replicas_keep_applying() {
     start_sentinels
     ends 0 'switching over' 1
     for n in 2 3; do
-        check "the pauses of replica $n" '' "$(redis $n info commandstats | sed -n '/client|pause/p')"
+        is "the pauses of replica $n" '' "$(redis $n info commandstats | sed -n '/client|pause/p')"
         [ "$(role $n)" != master ] || redis $n set after switchover
     done
-    for n in 1 2 3; do eventually says switchover $n get after; done
+    for n in 1 2 3; do eventually redis_says switchover $n get after; done
 }
 
 case_sentinel_broken_replicas() {
@@ -146,11 +146,11 @@ case_sentinel_remembers_a_former_primary() {
     for n in 3 1; do
         redis $n -p 26379 sentinel debug info-period 100
         redis 2 replicaof no one
-        eventually says role-reported.master $n -p 26379 sentinel replicas db
+        eventually redis_says role-reported.master $n -p 26379 sentinel replicas db
         redis $n -p 26379 sentinel debug info-period 600000
         redis 2 replicaof 127.0.0.1 6379
         waits_for "the Sentinel at 127.0.0.$n to see that the former primary" 1
-        check "the role of the primary while Sentinel $n is behind" master "$(role 1)"
+        is "the role of the primary while Sentinel $n is behind" master "$(role 1)"
         redis $n -p 26379 sentinel debug info-period 100
     done
     ends 0 'switching over' 1
@@ -161,9 +161,9 @@ case_sentinel_settings() {
     start_sentinels
     ends 1 'cannot turn a password on' 3 AUTH=new
     for n in 2 3; do redis $n config set replica-priority 0; done
-    eventually says 'slave-priority.0.*slave-priority.0' 2 -p 26379 sentinel replicas db
+    eventually redis_says 'slave-priority.0.*slave-priority.0' 2 -p 26379 sentinel replicas db
     ends 1 'replica-priority.*writes have resumed' 1
-    check "a write after the refusal" OK "$(redis 1 set a 1)"
+    is "a write after the refusal" OK "$(redis 1 set a 1)"
     for n in 1 2 3; do end_process "sentinel-$n" 0; done
     ends 1 'No member answers.*TLS' 3
 }
@@ -178,7 +178,7 @@ case_sentinel_response_is_lost() {
     start_sentinels
     intercept_failover '$real "$@" >/dev/null; exit 1'
     ends 0 'switching over' 1
-    check "the former primary's role" slave "$(role 1)"
+    is "the former primary's role" slave "$(role 1)"
 }
 case_sentinel_dies_in_failover() {
     start_sentinels
@@ -189,11 +189,11 @@ case_sentinel_dies_in_failover() {
 case_sentinel_all_stop() {
     start_sentinels
     ends 0 '' 3 "${in_prestop[@]}"
-    check "files that the subscriber keeps open, for which the kubelet would wait" '' \
+    is "files that the subscriber keeps open, for which the kubelet would wait" '' \
         "$(find /proc/[0-9]*/fd -lname "$E2E_STATE/out" 2>/dev/null)"
     ends 0 '' 1 "${in_prestop[@]}"
-    check "the role of a primary whose replica stops too" master "$(role 1)"
-    check "its writes are paused" yes "$(timeout 1 redis-cli set a 1 || echo yes)"
+    is "the role of a primary whose replica stops too" master "$(role 1)"
+    is "its writes are paused" yes "$(timeout 1 redis-cli set a 1 || echo yes)"
 }
 
 case_sentinel_replica_stops_late() {
@@ -206,7 +206,7 @@ case_sentinel_replica_stops_late() {
     ends 0 '' 2 "${in_prestop[@]}"
     restart sentinel-3
     wait "$primary"
-    check "the role of a primary whose replica stops too" master "$(role 1)"
+    is "the role of a primary whose replica stops too" master "$(role 1)"
 }
 
 case_cluster_broken_members() {
@@ -216,7 +216,7 @@ case_cluster_broken_members() {
     redis 1 config set requirepass new
     ends 0 'switching over' 1
     REDISCLI_AUTH=new redis 1 config set requirepass ''
-    check "the role of a primary that refused the hook" slave "$(role 1)"
+    is "the role of a primary that refused the hook" slave "$(role 1)"
     restart redis-6 'cluster-enabled no'
     ends 0 'no working replica' 6
     ends 1 'in no Redis Cluster' 6 NEOSET_HOOK=afterUpdate

@@ -19,7 +19,7 @@ start_vault() {
 case_vault_settings() {
     start_vault
     waits_for 'another member' 1
-    check "the error in the log" yes "$(grep -q '8200.*connection refused' "$E2E_STATE/out" && echo yes)"
+    is "the error in the log" yes "$(grep -q '8200.*connection refused' "$E2E_STATE/out" && echo yes)"
     export PRESET_VAULT_PORT=8300
     waits_for '127.0.0.1 listens on port 8201.*connection refused' 1
     export PRESET_VAULT_CLUSTER_PORT=8301

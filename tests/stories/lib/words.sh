@@ -3,9 +3,9 @@
 # The words that stories are told in. Sourced by `one`, after the server's file. They speak to the API server alone, so a
 # story is the same on every server; only `request`, `query`, `pause_for` and the controller's words belong to the server.
 #
-# A word that asks ("phase_is db Completed") returns 0 or 1 and leaves what it saw in `seen`. Two words use them:
+# A word that asks ("phase_is db Completed") returns 0 or 1 and leaves what it saw in `seen`. Three words use them:
 #   wait_until [SECONDS] QUESTION...    until it is so; the story fails when the time is over
-#   check QUESTION...                   it is so now
+#   assert QUESTION...                  it is so now
 #   stays SECONDS QUESTION...           it is so now, and all that time
 
 WAIT_SECONDS=${STORY_WAIT_SECONDS:-60} poll_seconds=${poll_seconds:-0.4} soon_seconds=${soon_seconds:-0.2}
@@ -262,7 +262,7 @@ revisions_are() { is "$2" "$(list revision "map(select(.metadata.ownerReferences
 revision_of() { get pod "$1" '.metadata.labels["controller-revision-hash"]'; }
 event_says() { matches "$1" "$(list event 'map("\(.reason): \(.message)") | join("\n")'; lost_events)"; }
 
-check() {
+assert() {
     "$@" || fail "not so: $*; seen: $seen"
 }
 not() {
@@ -287,7 +287,7 @@ stays() {
     local end
     now_ms
     end=$((now_ms + $1 * 1000))
-    while check "${@:2}" && now_ms && [ "$now_ms" -lt "$end" ]; do pause_for 0.4; done
+    while assert "${@:2}" && now_ms && [ "$now_ms" -lt "$end" ]; do pause_for 0.4; done
 }
 
 # --- what was seen on the way -----------------------------------------------------------------------------------

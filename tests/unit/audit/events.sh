@@ -73,5 +73,4 @@ middle=$(audit export events -o json | jq -r '.[1].time')
 is "two ranges add up before the first entry" "$(audit export events -o jsonl)" \
     "$(audit export events -o jsonl --until "$middle" && audit export events -o jsonl --since "$middle")"
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

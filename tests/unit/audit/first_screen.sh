@@ -59,5 +59,4 @@ read_page neoset-releases-0.10.db -n n-landmine
 has '| 15:37:35 | db-1 | updated in place while down | 27.8s |'
 has '| 15:38:02 | db-1 | deleted while down | 30.3s |'
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ] && [ "$passed" != 0 ]
+report

@@ -65,5 +65,4 @@ holds audit_says 3 'no history of NeoSet/mysq' postmortem --for NeoSet/mysq
 holds completes postmortem html
 holds completes list short
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

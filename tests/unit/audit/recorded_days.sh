@@ -63,5 +63,4 @@ done
 troubled() { "${NEOSET_BUILD:-build/gcc}/neoset-audit" list --troubled -o name --journal "$scratch/$journal" "$@" 2>/dev/null; }
 is "its rollout is troubled" 290 "$(troubled -n "$namespace")"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ] && [ "$passed" != 0 ]
+report

@@ -110,5 +110,4 @@ check "0.7 has its bad release" diff <(incidents_of 0.7) - <<<Error
 check "0.8 did not record components" grep -qi "components were not recorded" \
     <("$audit" postmortem --for glc/git -o markdown --journal "$scratch/0.8/controller-0.db" 2>/dev/null)
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

@@ -146,5 +146,4 @@ offers neo/db list --for neo/
 is "--for a pod" pod/db-1 "$(neoset-audit __complete list "${journals[@]}" --for pod/ | grep -x pod/db-1)"
 is "a missing journal is silent" :4 "$(neoset-audit __complete list --journal missing.db --for "" 2>&1)"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

@@ -78,5 +78,4 @@ succeeds deploy_statefulset unchanged 1Gi 3
 succeeds kubectl wait --for=jsonpath='{.status.readyReplicas}'=3 sts/unchanged --timeout=2m
 succeeds has_size unchanged-2 3Gi
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

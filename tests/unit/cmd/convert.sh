@@ -265,5 +265,4 @@ is "a sidecar" 0 "$(init_warnings "image: 'db:1', restartPolicy: Always")"
 is "its results are kept" 0 "$(init_warnings "image: 'db:1'" 'updateStrategy: {inPlaceUpdateStrategy: {keepInitResults: [chown]}},')"
 is "OnDelete keeps no pod anyway" 0 "$(init_warnings "image: 'db:1'" 'updateStrategy: {type: OnDelete},')"
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

@@ -109,5 +109,4 @@ kubectl patch pod/web-0 --subresource status --type merge -p "status: {container
   restartCount: 4, lastState: {terminated: {exitCode: 3}}, state: {running: {startedAt: '$(date -u +%FT%TZ)'}}}]}" >/dev/null
 says 0 '^StatefulSet web in default: web-0 is Ready, but .*4 restarts' why sts/web
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

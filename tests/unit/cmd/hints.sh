@@ -43,5 +43,4 @@ journal=$scratch/neoset/neosetctl.db
 sqlite3 "$journal" '.dbconfig enable_trigger off' "UPDATE entry SET reason = 'damaged'" >/dev/null
 is "a damaged journal is not the cluster's" "neoset-audit verify --journal $journal" \
     "$(ctl pause mysql | grep -o -m 1 'neoset-audit[^`]*' | tr -d "'")"
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

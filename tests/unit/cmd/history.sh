@@ -251,5 +251,4 @@ while read -r example; do
     check "$example" example_runs "$example"
 done < <(grep -hE '^(  neoset-history |neoset-audit (list|.*--dir))' tools/neoset-history deploy/docs/{reference/availability,history}.md)
 check "no temporary file remains" rmdir "$TMPDIR"
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

@@ -112,5 +112,4 @@ for program in neosetctl neoset-audit; do
     done < <($program --help | sed -nE 's/^  ([a-z][a-z-]*( [a-z]+ )?).*/\1/p')
 done
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

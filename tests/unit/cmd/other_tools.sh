@@ -222,5 +222,4 @@ is "restart" 0 "$(warnings restart db)"
 apply '.metadata.name = "flux"' kustomize-controller
 is "Flux" "0 Flux manages the pod template of NeoSet flux" "$(warnings set image flux db=db:2)"
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

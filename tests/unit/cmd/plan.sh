@@ -188,5 +188,4 @@ write PATCH merge-patch+json /api/v1/namespaces/default/resourcequotas/disk/stat
 is_like "a quota with room for some PVCs" "*|refused ResourceQuota disk has * need 3Gi more*" \
     "$(rows '.metadata.name = "large" | .spec.volumeClaimTemplates[0].spec.resources.requests.storage = "2Gi"' '\(.action) \(.why)')"
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

@@ -103,5 +103,4 @@ END
     stop KILL
 fi
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ] && [ "$passed" -gt 0 ]
+report

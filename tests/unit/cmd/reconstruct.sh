@@ -131,5 +131,4 @@ is 'what is left in TMPDIR, also after a kill' '' "$(ls tmp)"
 kill "$server" && wait "$server"
 gives 1 'cannot read the cluster' list --reconstruct
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

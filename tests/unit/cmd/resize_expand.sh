@@ -82,5 +82,4 @@ size=2Gi manifest db data >"$scratch/new.yaml"
 says 0 'converged to data=2Gi, recreated' resize converge -f "$scratch/new.yaml"
 is "the history" "data=2Gi,(expand) completed; data=2Gi completed" "$(operations)"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

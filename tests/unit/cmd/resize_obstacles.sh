@@ -91,5 +91,4 @@ says 2 'give -n ci' apply -f "$file"
 write_sets 1Gi new
 says 0 'default created' apply -f "$file"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

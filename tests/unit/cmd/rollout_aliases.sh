@@ -33,5 +33,4 @@ says 64 'unknown command rollout stop' rollout stop mysql
 says 0 '^neosetctl [0-9].* SQLite [0-9.]+ $' version
 is "neoset-audit's version" "$(neoset-audit --version)" "$(neoset-audit version)"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

@@ -25,5 +25,4 @@ is "an edit is written" finished "$(tail -n 1 "$scratch/edit")"
 is "and warns once" 1 "$(grep -c 'admission is slow' "$scratch/edit")"
 is "replace evicts after a slow dry run" finished "$(tail -n 1 "$scratch/replace")"
 is "why says that admission is slow" finished "$(tail -n 1 "$scratch/why")"
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

@@ -97,5 +97,4 @@ is "a build keeps its errors and exit code" "Building neoset. 100 files, other 2
     { tools/build-progress sh -c 'yes "  CC    a.c" | head -n 150; echo "  LINK  a"; echo other; echo error >&2; exit 2' 2>"$screen"
       echo $?; cat "$screen"; } | awk '{ print $1, $2 }' | xargs)"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

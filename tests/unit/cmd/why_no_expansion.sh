@@ -33,5 +33,4 @@ says 0 'remedy .*allowVolumeExpansion: true.*storage driver.*neosetctl replace' 
 is "copies of the response" 1 "$(neosetctl why db --journal "$scratch/journal.db" | grep -c 'must support resize')"
 kill "$controller"
 wait "$controller"
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

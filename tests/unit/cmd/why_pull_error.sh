@@ -29,5 +29,4 @@ kubectl patch pod/db-0 --subresource status --type merge -p '{"status": {"phase"
 says 0 'pull db-0: failed to copy.*the last words' why db
 kill "$controller"
 wait "$controller"
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

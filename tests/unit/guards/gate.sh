@@ -48,5 +48,4 @@ expect 1 'a test failed' 0 11
 expect 1 'cannot read this line' 0 10 'flie other.c'
 expect 1 'cannot read the counters' 0 10 'file other.c'
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

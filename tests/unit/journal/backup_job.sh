@@ -112,5 +112,4 @@ done
 rm pods/*.db
 job_leaves 'no journal could be fetched' 1 'aside/e-ID-unverified.db c-ID.db e-ID.db'
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

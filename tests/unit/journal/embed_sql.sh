@@ -35,5 +35,4 @@ check "and named" grep -q 'expected number 2' "$folder/words"
 mkdir "$folder/empty"
 check "no migrations is refused" refuses "$folder/empty"
 
-echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+report

@@ -36,5 +36,4 @@ is 'each intent is one row' "$(sqlite3 -readonly "$journal" "SELECT count(*) FRO
 is 'an outcome is found by its index' entry_outcome \
     "$(view "$journal" 'EXPLAIN QUERY PLAN SELECT * FROM writes' | grep -o entry_outcome)"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

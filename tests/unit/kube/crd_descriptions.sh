@@ -28,5 +28,4 @@ is "a missing description is found" "NeoSet.status.conditions.reason GitLabCore.
 # kubectl copies the whole manifest into an annotation, and the annotations of an object may have 256 KiB.
 is "CRDs that are too large" "" "$(crds 'select(tojson | utf8bytelength > 250 * 1024) | .metadata.name')"
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report

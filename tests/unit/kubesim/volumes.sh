@@ -69,5 +69,4 @@ for option in --generation=1.38 --gc-delay=soon --gc-blind=-1; do
     is "$option" 64 $?
 done
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report
