@@ -182,7 +182,8 @@ static void a_range_is_summarized_by_its_worst_incident(void **state)
            "**First:** Pod db-2 went down: OOMKilled (exit code 137)", "| 07:00:20 | ◆ | flux deployed",
            "| 07:00:50 | ◆ | kubectl rolled back", "| 35.0s |  | 07:00:55 Ready |",
            "!| | Pod db-2: OOMKilled", "| NeoSet/db | none | 45.0s | 3 |", "|33333222222222222333322222",
-           "| db-2, down 39.0s", "| Pod/db-1 | 6.0s |", "!older version", "!Close-up");
+           "| db-2, down 39.0s", "| Pod/db-1 | 6.0s |", "## Errors", "## Operations", "!older version",
+           "!Close-up");
     EXPECT(html(*state), "<b>db-1</b>", "<b>Ready replicas</b>", "!<script", "!://");
 }
 
@@ -1224,7 +1225,7 @@ static void a_report_names_each_lost_node_and_what_it_cannot_know(void **state)
     }
     EXPECT(markdown(history, whole_set), "| db-0 | went down on node a: NodeLost |",
            "| db-0 | went down on node b: NodeLost |", "to notice a lost node", "was down for at least 40.0s",
-           "at least 1m40s from start to end", "once its Node is deleted", "!Change: 1 replica",
+           "at least 1m40s from start to end", "once its Node is deleted", "client created NeoSet db |",
            "Chart db-1.0", "It withholds the old and new values", "never has: alerts", "its user is unknown");
 }
 
@@ -2071,8 +2072,8 @@ static void a_deleted_pod_is_not_given_the_trouble_of_the_new_one(void **state)
     EXPECT(markdown(history, whole_set), "went down: it was replaced, and the new pod failed: ErrImagePull",
            "being set up: could not pull db:1; could not pull exporter:1 |",
            "updated in place while down | at least 20.0s | 20.0s being set up: could not pull exporter:1 |",
-           "!held up by ImagePullBackOff", "The repair ended after 20.0s, while db-0 was still down",
-           "| ended early");
+           "**First:** db-0: deleted. It had run db:1.\n",
+           "The repair ended after 20.0s, while db-0 was still down", "| ended early");
 }
 
 static void a_rollout_is_named_by_the_image_that_it_changes(void **state)

@@ -511,7 +511,7 @@ static void a_rollout_shows_the_restart_of_its_primary(void **state)
     EXPECT_ROWS("no-primary 1", stats, of_kind("no-primary"), "kind", "operations");
     EXPECT_ROWS("edit 1; no-primary 1; rollout 1; scale 1", stats, whole_set, "kind", "operations");
     EXPECT(timeline(), FAILOVER_CAVEAT, "primary: mysql-2 again", "!no-primary of");
-    EXPECT(postmortem(), "mysql:8.0 → mysql:8.1", "s without a primary", "!outside any operation");
+    EXPECT(postmortem(), "mysql:8.0 → mysql:8.1", "s without a primary", "no incident recorded");
 }
 
 static void a_long_switchover_is_the_reason_and_ends_well(void **state)
@@ -817,7 +817,7 @@ static void a_healthy_rollout_takes_a_dozen_rows(void **state)
                 "pod-down; pod-up; ended",
                 audit_export_events, since, "event");
     EXPECT(events(), "!warning", "!error");
-    EXPECT(postmortem(), "ms, in updates\n", "!None recorded", "## Chronology",
+    EXPECT(postmortem(), "ms, in updates\n", "!## Errors", "## Chronology",
            "3 pods updated (mysql-2, mysql-1, mysql-0)", "!was edited");
 }
 
@@ -1016,7 +1016,8 @@ static void a_crash_does_not_hide_what_refuses_the_resize(void **state)
     seconds(scene, 90);
     read_journals(scene);
     EXPECT(postmortem(), " requested the resize",
-           "The controller warned of VolumeGrowthFailed: ", "ResourceQuota team", "!s: Stalled");
+           "The controller warned of VolumeGrowthFailed: ", "ResourceQuota team",
+           "The problem VolumeGrowthFailed ended");
 }
 
 static void repeated_evictions_blame_no_webhook(void **state)
