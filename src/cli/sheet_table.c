@@ -118,10 +118,30 @@ static bool fit_on_one_line(struct shown_column *first, const struct shown_colum
     return true;
 }
 
+/* Leaves out as few of the columns with IF_ROOM as it must, from the left. If that is not enough, all stay.
+ */
+static bool fit_without_optional_columns(struct sheet_table *table, size_t room)
+{
+    struct shown_column fewer[SHEET_COLUMNS_MAX];
+    memcpy(fewer, table->shown, sizeof fewer);
+    size_t next = 0;
+    while (!fit_on_one_line(fewer, fewer + table->count, room)) {
+        while (next < table->count && !(fewer[next].column->where & IF_ROOM))
+            next++;
+        if (next == table->count)
+            return false;
+        fewer[next++].width = 0;
+    }
+    memcpy(table->shown, fewer, sizeof fewer);
+    return true;
+}
+
 /* If wrapping one column is not enough, a line takes the columns that fit as they are. The others move to an
  * indented line, in the header and in each row, where the same rule applies. */
 static void fit_columns(struct sheet_table *table, size_t room)
 {
+    if (fit_without_optional_columns(table, room))
+        return;
     struct shown_column *shown = table->shown, *end = shown + table->count;
     size_t indented_room = MAX(room, (size_t)INDENT + 2) - INDENT;
     for (; !fit_on_one_line(shown, end, room); room = indented_room) {

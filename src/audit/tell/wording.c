@@ -142,6 +142,15 @@ static int first_clause_length(const char *text)
     return (int)MIN(strcspn(text, ":"), remark ? (size_t)(remark - text) : SIZE_MAX);
 }
 
+/* The kubelet's reason for exit code 0 would read as the operation's result. */
+static void add_short_reason(struct buf *text, const char *reason, int length)
+{
+    if (str_starts_with(reason, "Completed"))
+        buf_add_text(text, " (exit code 0)");
+    else
+        buf_addf(text, " (%.*s)", length, reason);
+}
+
 char *phrase_short_change(const struct whole_operation *operation)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
@@ -154,11 +163,11 @@ char *phrase_short_change(const struct whole_operation *operation)
      * becomes "OOMKilled". A resize has a sentence: "it lost 2 of 3 pods (db-1, db-2). It now has replicas:
      * 1" becomes "it lost 2 of 3 pods". */
     if (operation->reason && (operation->is_unplanned || operation->notes.trouble_count > 0))
-        buf_addf(&text, " (%.*s)", (int)strcspn(operation->reason, " ,:;"), operation->reason);
+        add_short_reason(&text, operation->reason, (int)strcspn(operation->reason, " ,:;"));
     else if (operation->reason && resize_is_of_statefulset(&operation->record)) /* even if it completed */
         buf_addf(&text, " (%.*s)", first_clause_length(operation->reason), operation->reason);
     else if (operation->verdict.incident)
-        buf_addf(&text, " (%s)", operation->verdict.incident);
+        add_short_reason(&text, operation->verdict.incident, (int)strlen(operation->verdict.incident));
     return buf_take(&text);
 }
 

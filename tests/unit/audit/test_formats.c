@@ -111,6 +111,55 @@ static void at_80_columns_what_matters_stays(void **state)
     }
 }
 
+static char *list_with_rollout_in(struct history *history, const char *namespace, size_t columns)
+{
+    journal_fixture_open(&history->fixture);
+    int64_t rollout = journal_append(history->fixture.journal,
+                                     &(struct journal_entry){.kind = JOURNAL_BEGIN,
+                                                             .action = "rollout",
+                                                             .object = "NeoSet",
+                                                             .namespace = namespace,
+                                                             .name = "etcd",
+                                                             .detail = "{\"from\":\"e:1\",\"to\":\"e:2\"}"});
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                           .operation = rollout,
+                                           .action = "trouble",
+                                           .object = "Pod",
+                                           .namespace = namespace,
+                                           .name = "etcd-0",
+                                           .detail = "{\"owner\":\"NeoSet/etcd\",\"reason\":\"Completed\"}"});
+    history_pass(history, US_PER_S);
+    journal_fixture_crash(&history->fixture);
+    audit_close(&history->audit);
+    const char *path = history->fixture.path;
+    assert_int_equal(audit_open(&history->audit, &path, 1, NULL), 0);
+    history->audit.look = (struct sheet_look){.format = SHEET_SHORT, .columns = columns, .is_terminal = true};
+    assert_int_equal(audit_list(&history->audit, &(struct audit_filter){0}, NULL), 0);
+    return history_take(history);
+}
+
+static void with_two_namespaces_the_header_keeps_one_line(void **state)
+{
+    CLEANUP_FREE char *text = list_with_rollout_in(*state, "payments-production-europe", 84);
+    CLEANUP_FREE char *header = xstrndup(text, strcspn(text, "\n"));
+    assert_non_null(strstr(header, "NAMESPACE"));
+    assert_true(str_ends_with(header, "RESULT"));
+}
+
+static void a_wide_terminal_keeps_every_column(void **state)
+{
+    CLEANUP_FREE char *text = list_with_rollout_in(*state, "payments-production-europe", 120);
+    CLEANUP_FREE char *header = xstrndup(text, strcspn(text, "\n"));
+    assert_true(str_ends_with(header, "TOOK"));
+}
+
+static void a_container_that_exits_with_0_is_not_called_completed(void **state)
+{
+    CLEANUP_FREE char *text = list_with_rollout_in(*state, "prod", 120);
+    assert_non_null(strstr(text, "1 -> 2 (exit code 0)"));
+}
+
 static void in_a_file_nothing_is_truncated(void **state)
 {
     struct history *history = *state;
@@ -190,6 +239,9 @@ int main(void)
         history_test(every_command_in_every_format_is_as_agreed),
         history_test(at_80_columns_what_matters_stays),
         history_test(on_a_terminal_tables_are_short_and_coloured),
+        history_test(with_two_namespaces_the_header_keeps_one_line),
+        history_test(a_wide_terminal_keeps_every_column),
+        history_test(a_container_that_exits_with_0_is_not_called_completed),
         history_test(in_a_file_nothing_is_truncated),
         history_test(every_row_of_json_is_json),
         history_test(an_operation_that_changes_nothing_says_so),

@@ -279,11 +279,11 @@ static const struct sheet_column operation_columns[OP_COLUMNS] = {
     [OP_OUTAGE_TEXT] = COLUMN("outage", "OUTAGE", SHEET_TEXT, IN_TABLES, 17, 0),
     [OP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 5, 4),
     /* An open operation is as old as it is. */
-    [OP_TOOK] = COLUMN("took", "TOOK", SHEET_DURATION, IN_TABLES, 10, 7),
+    [OP_TOOK] = COLUMN("took", "TOOK", SHEET_DURATION, IN_TABLES | IF_ROOM, 10, 7),
     [OP_AGE] = SHORT_ONLY("AGE", SHEET_AGE, 2),
     [OP_CHANGE] = SHORT_ONLY("CHANGE", SHEET_TEXT, 5),
     [OP_RESULT] = SHORT_ONLY("RESULT", SHEET_TEXT, 6),
-    [OP_BY] = SHORT_ONLY("BY", SHEET_TEXT, 8),
+    [OP_BY] = COLUMN("BY", "BY", SHEET_TEXT, IF_ROOM, 0, 8),
 };
 
 static bool is_unchanged(const struct journal_operation_record *operation)
