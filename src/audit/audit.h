@@ -45,10 +45,12 @@ struct audit {
     void *context;
     struct note_cache *notes; /* NULL until needed */
     struct joins *joins;
-    struct judged *shared; /* see render/report/judged.h */
-    int cluster;           /* the only one that reports read, or 0 for all */
-    bool skips_estimates;  /* reports read no reconstructed outage; see load/past.h */
-    bool found_nothing;    /* neosetctl's journal may have what was asked for */
+    struct batches *batches; /* see load/batches.h */
+    size_t batch_notes;      /* 0 for the default size of a batch */
+    struct judged *shared;   /* see render/report/judged.h */
+    int cluster;             /* the only one that reports read, or 0 for all */
+    bool skips_estimates;    /* reports read no reconstructed outage; see load/past.h */
+    bool found_nothing;      /* neosetctl's journal may have what was asked for */
 };
 
 /* Opens the files; a journal that is given twice (the same file, or an older copy) is read once, the longer
@@ -159,6 +161,7 @@ struct audit_export {
     const char *name;
     const struct audit_sheet *sheet;
     int (*run)(struct audit *audit, const struct audit_filter *filter, struct error **err);
+    bool reads_incidents; /* it keeps the whole judged history in memory */
 };
 extern const struct audit_export audit_exports[];
 extern const size_t audit_export_count;

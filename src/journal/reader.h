@@ -87,6 +87,15 @@ int journal_read_entry(struct journal_reader *reader, int64_t seq, journal_entry
 int journal_read_owned(struct journal_reader *reader, const struct journal_entry_filter *filter,
                        journal_entry_each *each, void *context, struct error **err);
 
+struct journal_entry_list {
+    const int64_t *seqs;
+    size_t count;
+    int64_t since_us, until_us; /* as in journal_entry_filter */
+};
+/* The listed entries that exist and are within the time range, in that order. They are brief. */
+int journal_read_listed(struct journal_reader *reader, const struct journal_entry_list *list,
+                        journal_entry_each *each, void *context, struct error **err);
+
 /* Between these, reads share one transaction instead of locking for each query. That delays the writer's
  * checkpoints, so the caller must not wait for anything meanwhile, such as its output. */
 int journal_reader_hold(struct journal_reader *reader, struct error **err);

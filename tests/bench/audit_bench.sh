@@ -115,17 +115,22 @@ against "sql: steps joined with operations / exports" $((export_ms[steps] + expo
     sql 'SELECT actor, count(*) FROM steps JOIN operations USING (whole_operation) GROUP BY actor'
 against "sql: entries by kind / export" "${export_ms[entries]}" 150 100 sql 'SELECT kind, count(*) FROM entries GROUP BY kind'
 against "sql: all columns of some entries / export" "${export_ms[entries]}" 150 100 sql "SELECT * FROM entries WHERE action = 'failed'"
-# The 10% allow for noise.
-while [ -n "$earlier" ] && read -r -a words; do
-    measure "$earlier" "${words[@]}" --journal "$journal"
-    against "${words[*]} / earlier" "$cpu_ms" 110 100 "${words[@]}"
-done <<END
-$(printf 'export %s\n' entries operations steps waits outages)
-list --limit 10000
-list --troubled
-postmortem --for NeoSet/$object
-stats
-END
+against_earlier() { # GOAL-IN-PERCENT ARGUMENT...
+    measure "$earlier" "${@:2}" --journal "$journal"
+    against "${*:2} / earlier" "$cpu_ms" "$1" 100 "${@:2}"
+}
+if [ -n "$earlier" ]; then
+    # These spend time on batches, to save memory.
+    against_earlier 130 list
+    against_earlier 130 export operations
+    against_earlier 130 sql 'SELECT verdict, count(*) FROM operations GROUP BY 1'
+    # The 10% allow for noise.
+    for table in entries steps waits outages; do against_earlier 110 export "$table"; done
+    against_earlier 110 list --limit 10000
+    against_earlier 110 list --troubled
+    against_earlier 110 postmortem --for "NeoSet/$object"
+    against_earlier 110 stats
+fi
 
 # An incident in a whole fleet: each of 10,000 outages ends outside its operation, so its end must be searched for.
 # Reports do not check the hashes.

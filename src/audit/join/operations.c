@@ -3,6 +3,7 @@
 
 #include "audit/join/summary.h"
 #include "audit/join/unplanned.h"
+#include "audit/load/batches.h"
 #include "audit/load/filter_values.h"
 #include "audit/load/past.h"
 #include "audit/load/records.h"
@@ -117,6 +118,8 @@ static bool visit_part(void *context, const struct record *record)
 {
     struct search *search = context;
     struct journal_operation_record stored = *record->operation;
+    if (!batch_has_workload(search->audit, stored.namespace, stored.name))
+        return true;
     struct join single = {.parts = &(struct join_part){record->journal, &stored}, .count = 1};
     struct join *join = NULL;
     search->result = joins_find(search->audit->joins, record->journal, &stored, &join, search->err);
@@ -132,10 +135,11 @@ static bool visit_part(void *context, const struct record *record)
 static bool keep_observed(void *context, const struct record *record)
 {
     struct search *search = context;
+    const struct journal_operation_record *part = record->operation;
     struct join *join = NULL;
-    if (str_equal(record->operation->object, "StatefulSet"))
-        search->result =
-            joins_find(search->audit->joins, record->journal, record->operation, &join, search->err);
+    if (str_equal(part->object, "StatefulSet") &&
+        batch_has_workload(search->audit, part->namespace, part->name))
+        search->result = joins_find(search->audit->joins, record->journal, part, &join, search->err);
     if (join && join->observed.is_set && join->visited_by != search->number) {
         join->visited_by = search->number;
         APPEND(search->observed, search->observed_count, join);

@@ -5,6 +5,7 @@
 #include "audit/judge/older.h"
 #include "audit/judge/operations.h"
 #include "audit/judge/verdicts.h"
+#include "audit/load/batches.h"
 #include "journal/history.h"
 
 /* Marks the incidents that may go on outside the window, and returns whether there are any. */
@@ -33,17 +34,23 @@ static bool names_only_owners(const struct audit_filter *filter)
     return true;
 }
 
+static struct audit_filter window_of(const struct audit_filter *filter, int64_t margin_us)
+{
+    struct audit_filter window = *filter;
+    if (!names_only_owners(filter)) {
+        window.object = window.name = NULL;
+        window.object_count = 0;
+    }
+    window.since_us = MAX(filter->since_us - margin_us, 0);
+    window.until_us += filter->until_us ? margin_us : 0;
+    return window;
+}
+
 int incidents_read(struct audit *audit, const struct audit_filter *filter, struct incidents *incidents,
                    struct error **err)
 {
     for (int64_t margin_us = READING_MARGIN_US;; margin_us = NOTE_SEARCH_US) {
-        struct audit_filter window = *filter;
-        if (!names_only_owners(filter)) {
-            window.object = window.name = NULL;
-            window.object_count = 0;
-        }
-        window.since_us = MAX(filter->since_us - margin_us, 0);
-        window.until_us += filter->until_us ? margin_us : 0;
+        struct audit_filter window = window_of(filter, margin_us);
         struct audit_object both[2];
         int r = audit_follow_adoption(audit, &window, both, err);
         if (r == 0)
@@ -91,6 +98,21 @@ static bool take_start(void *since_us, struct whole_operation *operation)
     return true;
 }
 
+static int read_cluster(struct audit *audit, const struct audit_filter *range, struct releases *releases,
+                        struct error **err)
+{
+    /* The notes are read beyond the window, and that lies beyond the range. */
+    struct audit_filter widest = window_of(range, 2 * NOTE_SEARCH_US);
+    int r = batches_begin(audit, &widest, err);
+    while (batches_next(audit, r)) {
+        struct incidents incidents = {0};
+        r = incidents_read(audit, range, &incidents, err);
+        releases_add_all(releases, &incidents.releases);
+        incidents_done(&incidents);
+    }
+    return r;
+}
+
 static int read_range(struct audit *audit, const struct audit_filter *filter, struct releases *releases,
                       struct error **err)
 {
@@ -102,12 +124,8 @@ static int read_range(struct audit *audit, const struct audit_filter *filter, st
                                        .since_us = filter->since_us,
                                        .until_us = filter->until_us};
     int r = 0;
-    while (audit_next_cluster(audit, r)) {
-        struct incidents incidents = {0};
-        r = incidents_read(audit, &range, &incidents, err);
-        releases_add_all(releases, &incidents.releases);
-        incidents_done(&incidents);
-    }
+    while (audit_next_cluster(audit, r))
+        r = read_cluster(audit, &range, releases, err);
     return r;
 }
 

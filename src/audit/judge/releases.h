@@ -31,7 +31,7 @@ struct releases {
 struct release *releases_row(struct releases *releases, struct part_ref operation);
 /* The outage belongs to its `operation`, wherever its notes are. With the id 0, it belongs to none. */
 void releases_add_outage(struct releases *releases, const struct pod_outage *outage);
-/* Copies those of another cluster. */
+/* Copies those of other workloads. */
 void releases_add_all(struct releases *releases, const struct releases *other);
 void releases_done(struct releases *releases);
 

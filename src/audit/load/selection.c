@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/load/selection.h"
 
+#include "audit/load/batches.h"
 #include "audit/load/past.h"
 #include "audit/load/record.h"
 #include "audit/times.h"
@@ -33,9 +34,12 @@ static int read_notes(const struct audit *audit, struct journal_entry_filter *fi
         reading.journal = &audit->journals[i];
         if (!audit_reads(audit, reading.journal))
             continue;
-        r = (may_skip_operations || record_is_owner(filter->about_kind)
-                 ? journal_read_owned
-                 : journal_read_entries)(reading.journal->reader, filter, take_note, &reading, err);
+        if (batch_is_selected(audit))
+            r = batch_read_notes(audit, reading.journal, filter, take_note, &reading, err);
+        else if (may_skip_operations || record_is_owner(filter->about_kind))
+            r = journal_read_owned(reading.journal->reader, filter, take_note, &reading, err);
+        else
+            r = journal_read_entries(reading.journal->reader, filter, take_note, &reading, err);
     }
     return r;
 }

@@ -286,6 +286,40 @@ int journal_read_entries(struct journal_reader *reader, const struct journal_ent
     return result < 0 ? result : entry_cursor_each(reader, &cursor, each, context, err);
 }
 
+static bool visit_listed(void *page, sqlite3_stmt *statement)
+{
+    page_visit_brief(page, statement);
+    return false;
+}
+
+static int read_listed_page(struct journal_reader *reader, const struct journal_entry_list *list,
+                            size_t first, struct page *page, struct error **err)
+{
+    page_clear(page);
+    int result = reader_begin(reader, err);
+    for (size_t i = first; result == 0 && i < MIN(list->count, first + READER_PAGE_ROWS); i++) {
+        const int64_t numbers[] = {list->seqs[i], list->since_us ?: INT64_MIN, list->until_us ?: INT64_MAX};
+        result = kept_run(reader, READER_BRIEF, numbers, ARRAY_SIZE(numbers), visit_listed, page, err);
+    }
+    reader_end(reader);
+    return result;
+}
+
+int journal_read_listed(struct journal_reader *reader, const struct journal_entry_list *list,
+                        journal_entry_each *each, void *context, struct error **err)
+{
+    struct page page = {0};
+    bool more = true;
+    int result = 0;
+    for (size_t first = 0; result == 0 && more && first < list->count; first += READER_PAGE_ROWS) {
+        result = read_listed_page(reader, list, first, &page, err);
+        for (size_t i = 0; result == 0 && more && i < page.count; i++)
+            more = each(context, &page.entries[i]);
+    }
+    page_done(&page);
+    return result;
+}
+
 static int not_there(const struct journal_reader *reader, int64_t seq, struct error **err)
 {
     const struct journal_meta *meta = &reader->meta;

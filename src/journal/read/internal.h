@@ -84,6 +84,7 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
       "SELECT " ROW_COLUMNS("") " FROM entry WHERE operation IS NULL"                                        \
                                 " AND kind = 'wait_end' AND seq > ?2 AND seq <= ?3 ORDER BY seq")            \
     X(OPERATION, "SELECT " READER_OPERATION_COLUMNS " FROM operation WHERE id = ?1")                         \
+    X(BRIEF, "SELECT " READER_BRIEF_COLUMNS " FROM entry WHERE seq = ?1 AND +at_us >= ?2 AND +at_us < ?3")   \
     X(SUMMARY, READER_SUMMARY_OF("operation = ?1 AND +seq <= ?2"))                                           \
     X(SUMMARY_IN_RANGE, READER_SUMMARY_OF("seq BETWEEN ?1 AND ?2"))                                          \
     X(EXTENT,                                                                                                \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The judged history of one filter, read on first use. SQL fills several tables for the same filter, so it
- * sets audit->shared, and they all use that one. */
+ * The judged history of one filter, read on first use. SQL fills several tables for the same filter, so if
+ * one of them needs it, SQL sets audit->shared, and they all use that one. */
 #pragma once
 
 #include "audit/join/hooks.h"

@@ -216,19 +216,19 @@ int audit_export_overlaps(struct audit *audit, const struct audit_filter *filter
 }
 
 const struct audit_export audit_exports[] = {
-    {"entries", &audit_entry_sheet, audit_export_entries},
-    {"events", &audit_event_sheet, audit_export_events},
-    {"operations", &audit_operation_sheet, audit_export_operations},
-    {"hooks", &audit_hook_sheet, audit_export_hooks},
-    {"steps", &audit_step_sheet, audit_export_steps},
-    {"outages", &audit_outage_sheet, audit_export_outages},
-    {"failovers", &audit_failover_sheet, audit_export_failovers},
-    {"overlaps", &audit_overlap_sheet, audit_export_overlaps},
-    {"waits", &audit_wait_sheet, audit_export_waits},
-    {"incidents", &audit_incident_sheet, audit_export_incidents},
-    {"members", &audit_member_sheet, audit_export_members},
-    {"phases", &audit_phase_sheet, audit_export_phases},
-    {"components", &audit_component_sheet, audit_export_components},
+    {"entries", &audit_entry_sheet, .run = audit_export_entries},
+    {"events", &audit_event_sheet, audit_export_events, .reads_incidents = true},
+    {"operations", &audit_operation_sheet, .run = audit_export_operations},
+    {"hooks", &audit_hook_sheet, .run = audit_export_hooks},
+    {"steps", &audit_step_sheet, .run = audit_export_steps},
+    {"outages", &audit_outage_sheet, audit_export_outages, .reads_incidents = true},
+    {"failovers", &audit_failover_sheet, .run = audit_export_failovers},
+    {"overlaps", &audit_overlap_sheet, .run = audit_export_overlaps},
+    {"waits", &audit_wait_sheet, .run = audit_export_waits},
+    {"incidents", &audit_incident_sheet, audit_export_incidents, .reads_incidents = true},
+    {"members", &audit_member_sheet, audit_export_members, .reads_incidents = true},
+    {"phases", &audit_phase_sheet, audit_export_phases, .reads_incidents = true},
+    {"components", &audit_component_sheet, audit_export_components, .reads_incidents = true},
 };
 const size_t audit_export_count = ARRAY_SIZE(audit_exports);
 

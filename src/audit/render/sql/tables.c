@@ -129,11 +129,14 @@ int tables_fill(struct audit *audit, sqlite3 *db, const struct audit_filter *fil
 {
     int r = sqlite3_exec(db, "BEGIN", NULL, NULL, NULL) == SQLITE_OK ? 0 : tables_fail(db, err);
     struct judged history = {0};
-    audit->shared = &history;
+    for (size_t i = 0; i < audit_export_count; i++)
+        if (columns[i] && audit_exports[i].reads_incidents)
+            audit->shared = &history;
     for (size_t i = 0; r == 0 && i < audit_export_count; i++)
         if (columns[i])
             r = fill_table(audit, db, &audit_exports[i], filter, columns[i], err);
-    judged_done(STEAL(audit->shared));
+    audit->shared = NULL;
+    judged_done(&history);
     return r < 0 || sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) == SQLITE_OK ? r : tables_fail(db, err);
 }
 

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Notes have no index by owner, so one pass over them makes one: it hashes each owner to a bucket. A batch is
+ * a range of buckets. */
+#include "audit/load/batches.h"
+
+#include "journal/history.h"
+
+#include <uthash.h>
+
+/* Judging this many takes about 30 MB. */
+enum { BATCH_NOTES = 75000 };
+enum { NO_NOTE, NO_OWNER, BUCKET_FIRST, BUCKET_END = UINT8_MAX + 1 };
+
+/* The entries of one journal, from the first note in the range to the last. */
+struct span {
+    int64_t first_seq;
+    size_t count;
+    uint8_t *buckets; /* of each entry */
+};
+
+struct batches {
+    bool is_divided;
+    struct span spans[AUDIT_JOURNALS_MAX];
+    size_t notes[BUCKET_END]; /* in each bucket */
+    size_t first, end;        /* the selected buckets */
+};
+
+static size_t notes_in_batch(const struct audit *audit)
+{
+    return audit->batch_notes ?: BATCH_NOTES;
+}
+
+static uint8_t bucket_of(const char *namespace, const char *name, size_t name_length)
+{
+    unsigned of_namespace = 0, of_name = 0;
+    HASH_FNV(namespace, strlen(namespace), of_namespace);
+    HASH_FNV(name, name_length, of_name);
+    return (uint8_t)(BUCKET_FIRST + (of_namespace + of_name) % (BUCKET_END - BUCKET_FIRST));
+}
+
+/* Parsing each detail would double the time of a report. */
+static uint8_t bucket_of_note(const struct journal_entry *note)
+{
+    static const char key[] = "\"" HISTORY_OWNER "\":\"";
+    const char *found = strstr(note->detail ?: "", key);
+    if (!found || !note->namespace)
+        return NO_OWNER;
+    const char *kind = found + strlen(key), *slash = kind + strcspn(kind, "/\"");
+    if (*slash != '/')
+        return NO_OWNER;
+    return bucket_of(note->namespace, slash + 1, strcspn(slash + 1, "\""));
+}
+
+static bool take_seq(void *seq, const struct journal_entry *note)
+{
+    *(int64_t *)seq = note->seq;
+    return false;
+}
+
+static int find_span(const struct audit_journal *journal, struct journal_entry_filter notes,
+                     struct span *span, struct error **err)
+{
+    int64_t last_seq = 0;
+    notes.limit = 1;
+    int r = journal_read_entries(journal->reader, &notes, take_seq, &span->first_seq, err);
+    notes.newest_first = true;
+    if (r == 0)
+        r = journal_read_entries(journal->reader, &notes, take_seq, &last_seq, err);
+    if (span->first_seq && last_seq)
+        span->count = (size_t)(last_seq - span->first_seq + 1);
+    return r;
+}
+
+struct indexing {
+    struct batches *batches;
+    struct span *span;
+};
+
+static bool index_note(void *context, const struct journal_entry *note)
+{
+    const struct indexing *indexing = context;
+    uint8_t bucket = bucket_of_note(note);
+    indexing->span->buckets[note->seq - indexing->span->first_seq] = bucket;
+    indexing->batches->notes[bucket]++;
+    return true;
+}
+
+static int index_span(const struct audit_journal *journal, struct journal_entry_filter notes,
+                      struct indexing indexing, struct error **err)
+{
+    struct span *span = indexing.span;
+    if (span->count == 0)
+        return 0;
+    span->buckets = xcalloc(span->count, sizeof *span->buckets);
+    notes.after_seq = span->first_seq - 1;
+    notes.through_seq = notes.after_seq + (int64_t)span->count;
+    return journal_read_entries(journal->reader, &notes, index_note, &indexing, err);
+}
+
+int batches_begin(struct audit *audit, const struct audit_filter *range, struct error **err)
+{
+    PRE(!audit->batches);
+    struct batches *batches = audit->batches = xcalloc(1, sizeof *batches);
+    batches->end = BUCKET_FIRST;
+    if (audit_filter_has_objects(range))
+        return 0;
+    struct journal_entry_filter notes = {.kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE),
+                                         .since_us = range->since_us,
+                                         .until_us = range->until_us,
+                                         .is_brief = true};
+    size_t entries = 0;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < audit->count; i++) {
+        if (audit_reads(audit, &audit->journals[i]))
+            r = find_span(&audit->journals[i], notes, &batches->spans[i], err);
+        entries += batches->spans[i].count;
+    }
+    /* About a third of the entries are notes. */
+    batches->is_divided = entries > 3 * notes_in_batch(audit);
+    notes.namespace = range->namespace;
+    for (size_t i = 0; r == 0 && batches->is_divided && i < audit->count; i++)
+        r = index_span(&audit->journals[i], notes, (struct indexing){batches, &batches->spans[i]}, err);
+    return r;
+}
+
+bool batches_next(struct audit *audit, int result)
+{
+    struct batches *batches = audit->batches;
+    if (result < 0 || batches->end == BUCKET_END) {
+        for (size_t i = 0; i < audit->count; i++)
+            free(batches->spans[i].buckets);
+        free(STEAL(audit->batches));
+        return false;
+    }
+    batches->first = batches->end;
+    size_t notes = 0;
+    while (batches->end < BUCKET_END && notes < notes_in_batch(audit))
+        notes += batches->notes[batches->end++];
+    return true;
+}
+
+bool batch_is_selected(const struct audit *audit)
+{
+    return audit->batches && audit->batches->is_divided;
+}
+
+static bool has_bucket(const struct batches *batches, uint8_t bucket)
+{
+    return bucket == NO_OWNER || (bucket >= batches->first && bucket < batches->end);
+}
+
+bool batch_has_workload(const struct audit *audit, const char *namespace, const char *name)
+{
+    return !batch_is_selected(audit) || has_bucket(audit->batches, bucket_of(namespace, name, strlen(name)));
+}
+
+int batch_read_notes(const struct audit *audit, const struct audit_journal *journal,
+                     const struct journal_entry_filter *filter, journal_entry_each *each, void *context,
+                     struct error **err)
+{
+    const struct span *span = &audit->batches->spans[journal - audit->journals];
+    CLEANUP_FREE int64_t *seqs = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < span->count; i++)
+        if (has_bucket(audit->batches, span->buckets[i]))
+            APPEND(seqs, count, span->first_seq + (int64_t)i);
+    const struct journal_entry_list list = {seqs, count, filter->since_us, filter->until_us};
+    return journal_read_listed(journal->reader, &list, each, context, err);
+}

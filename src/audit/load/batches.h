@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Judging keeps all notes of a workload in memory, and needs no other workload's. So a long history is judged
+ * in batches of workloads. While a batch is selected, only its notes and operations are read. */
+#pragma once
+
+#include "audit/audit.h"
+
+/* Divides the workloads of the selected cluster, if they have too many notes within this filter's namespace
+ * and time range. No later reading may go beyond those. Call batches_next() until it is false, in any case.
+ */
+int batches_begin(struct audit *audit, const struct audit_filter *range, struct error **err);
+/* Selects each batch in turn. False after the last one or an error, which selects all workloads again. */
+bool batches_next(struct audit *audit, int result);
+
+/* A StatefulSet and a NeoSet of one name are in the same batch, because an adoption connects them. */
+bool batch_has_workload(const struct audit *audit, const char *namespace, const char *name);
+/* Whether only some workloads are selected. */
+bool batch_is_selected(const struct audit *audit);
+/* The selected batch's notes within the filter's time range, oldest first. A note without an owner is in
+ * every batch. */
+int batch_read_notes(const struct audit *audit, const struct audit_journal *journal,
+                     const struct journal_entry_filter *filter, journal_entry_each *each, void *context,
+                     struct error **err);

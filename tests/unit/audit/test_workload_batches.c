@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A history that is judged in batches gives the same rows as one that is judged at once. */
+#include "history.h"
+
+#include "audit/join/outages.h"
+#include "audit/load/batches.h"
+
+#include <glob.h>
+#include <zlib.h>
+
+/* zlib also reads a file that is not compressed. */
+static void unpack(const char *from, const char *to)
+{
+    gzFile packed = gzopen(from, "rb");
+    FILE *copy = fopen(to, "wb");
+    assert_non_null(packed);
+    assert_non_null(copy);
+    char bytes[BUFSIZ];
+    for (int count; (count = gzread(packed, bytes, sizeof bytes)) > 0;)
+        assert_int_equal(fwrite(bytes, 1, (size_t)count, copy), count);
+    assert_int_equal(gzclose(packed), Z_OK);
+    assert_int_equal(fclose(copy), 0);
+}
+
+static void open_copies(struct history *history, const char *pattern)
+{
+    *history = (struct history){0};
+    journal_fixture_setup(&history->fixture);
+    history_catch(history);
+    glob_t found;
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    char *paths[AUDIT_JOURNALS_MAX];
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        paths[i] = xasprintf("%s/%zu.db", history->fixture.folder, i);
+        unpack(found.gl_pathv[i], paths[i]);
+    }
+    assert_int_equal(audit_open(&history->audit, (const char *const *)paths, found.gl_pathc, NULL), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        free(paths[i]);
+    globfree(&found);
+}
+
+static char *rows_of(struct history *history, const struct audit_filter *filter, size_t batch_notes)
+{
+    history->audit.batch_notes = batch_notes;
+    history->audit.look.format = SHEET_JSONL;
+    assert_int_equal(audit_list(&history->audit, filter, NULL), 0);
+    return history_take(history);
+}
+
+static bool take_time(void *at_us, const struct journal_entry *entry)
+{
+    *(int64_t *)at_us = entry->at_us;
+    return false;
+}
+
+static void expect_same_rows(const char *pattern)
+{
+    struct history history;
+    open_copies(&history, pattern);
+    const struct audit_journal *first = history.audit.journals;
+    int64_t middle_us = 0;
+    assert_int_equal(
+        journal_read_entry(first->reader, first->meta->head_seq / 2, take_time, &middle_us, NULL), 0);
+    const struct audit_filter filters[] = {
+        {0}, {.is_troubled = true}, {.since_us = middle_us}, {.until_us = middle_us}};
+    for (size_t i = 0; i < ARRAY_SIZE(filters); i++) {
+        CLEANUP_FREE char *at_once = rows_of(&history, &filters[i], 0);
+        CLEANUP_FREE char *in_batches = rows_of(&history, &filters[i], 1);
+        if (i == 0)
+            assert_non_null(strstr(at_once, "\"verdict\""));
+        if (!str_equal(at_once, in_batches))
+            fail_msg("%s, filter %zu:\n%s\nbut in batches:\n%s", pattern, i, at_once, in_batches);
+    }
+    history_teardown(&history);
+}
+
+static void expect_same_rows_of_each(const char *pattern, const char *suffix)
+{
+    glob_t found;
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        CLEANUP_FREE char *journals = xasprintf("%s%s", found.gl_pathv[i], suffix);
+        expect_same_rows(journals);
+    }
+    globfree(&found);
+}
+
+static void recorded_days_keep_their_rows(void **state)
+{
+    (void)state;
+    expect_same_rows_of_each("tests/golden/days/*.db.gz", "");
+}
+
+static void journals_of_each_release_keep_their_rows(void **state)
+{
+    (void)state;
+    expect_same_rows_of_each("tests/golden/journal-*", "/*.db");
+}
+
+static size_t count_states(struct audit *audit)
+{
+    struct notes notes;
+    struct members members = {0};
+    assert_int_equal(notes_read_with_members(audit, &(struct audit_filter){0}, &notes, &members, NULL), 0);
+    size_t count = members.noted.state_count;
+    members_done(&members);
+    notes_done(&notes);
+    return count;
+}
+
+static void each_state_is_read_in_one_batch(void **state)
+{
+    (void)state;
+    struct history history;
+    open_copies(&history, "tests/golden/days/ordinary-0.10.db.gz");
+    struct audit *audit = &history.audit;
+    size_t all = count_states(audit), sum = 0, most = 0;
+    audit->batch_notes = 1;
+    assert_int_equal(batches_begin(audit, &(struct audit_filter){0}, NULL), 0);
+    while (batches_next(audit, 0)) {
+        size_t count = count_states(audit);
+        sum += count;
+        most = MAX(most, count);
+    }
+    assert_int_equal(sum, all);
+    assert_in_range(most, 1, all / 2);
+    assert_int_equal(count_states(audit), all);
+    history_teardown(&history);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(recorded_days_keep_their_rows),
+        cmocka_unit_test(journals_of_each_release_keep_their_rows),
+        cmocka_unit_test(each_state_is_read_in_one_batch),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
