@@ -184,6 +184,12 @@ bool growth_is_answered(enum growth growth)
            growth != GROWTH_STUCK && !growth_holds_others(growth);
 }
 
+bool growth_awaits_earlier(const cJSON *claim)
+{
+    const char *state = json_path_str(claim, "status", "allocatedResourceStatuses", "storage", NULL);
+    return growth_of(claim, 0) == GROWTH_UNANSWERED && str_equal(state, "NodeResizePending");
+}
+
 bool growth_holds_others(enum growth growth)
 {
     return growth == GROWTH_RETRYING || growth == GROWTH_RESIZING;

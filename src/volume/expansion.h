@@ -58,6 +58,9 @@ bool growth_is_provided(enum growth growth);
 bool growth_is_answered(enum growth growth);
 /* The size may yet turn out infeasible: patch no other PVC, and keep the StatefulSet. */
 bool growth_holds_others(enum growth growth);
+/* Whether the file system resize of an earlier request is pending. The external-resizer starts no other
+ * expansion until that has finished. */
+bool growth_awaits_earlier(const cJSON *claim);
 /* The error that the storage controller or the node reported, cut to one line, or NULL. It comes from the
  * PVC's conditions, else from its newest VolumeResizeFailed Event of the last few minutes. events may be
  * NULL. The caller frees the text. */

@@ -334,6 +334,9 @@ char *unmet_request_text(const struct converge *converge)
 char *expansion_state_text(struct converge *converge, const cJSON *claim, enum growth growth,
                            int64_t since_us)
 {
+    if (growth_awaits_earlier(claim) && !volume_is_claim_in_use(claim, converge->snapshot->set))
+        return xstrdup("the storage driver waits until the file system has grown to an earlier size, and "
+                       "that needs a pod that mounts the volume: scale the StatefulSet up");
     /* A healthy expansion takes a second or two, so Events are read only for a slow one. */
     if (since_us >= ASKS_AFTER_US)
         str_replace(&converge->asks_about, kube_object_name(claim));

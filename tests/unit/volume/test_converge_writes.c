@@ -393,6 +393,9 @@ TABLE(only_a_controller_waits_for_the_pvc_of_a_new_pod)
 #define RESUMED .options.come_from = "data=1Gi (uid u1-abcdefgh)"
 #define TRY_PVCS "try data-db-0; try data-db-1; "
 #define EXPAND_PVCS TRY_PVCS "data-db-0 to 2Gi; data-db-1 to 2Gi; "
+#define BEHIND_EARLIER                                                                                       \
+    BOTH_PVCS(REQUESTS("2Gi") "status: {allocatedResources: {storage: 1500Mi}, allocatedResourceStatuses: "  \
+                              "{storage: NodeResizePending}}")
 #define TWO_TEMPLATES                                                                                        \
     "spec: {volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: std, resources: "       \
     "{requests: {storage: 1Gi}}}}, {metadata: {name: a}, spec: {storageClassName: std, resources: "          \
@@ -432,6 +435,12 @@ TABLE(resize_expand_writes_only_pvcs)
          REFUSES("*declares data=3Gi*")},
         {"no replicas", NO_MANIFEST SET("spec: {replicas: 0}") "db-0: null, db-1: null", ONLY("data=2Gi"),
          FILE_SYSTEM, .actions = EXPAND_PVCS, .says = "*grows when it is next mounted*"},
+        {"no replicas, and an earlier expansion",
+         NO_MANIFEST SET("spec: {replicas: 0}") BEHIND_EARLIER "db-0: null, db-1: null", ONLY("data=2Gi"),
+         FILE_SYSTEM, .actions = "wait; ",
+         .says = "*needs a pod that mounts the volume: scale the StatefulSet up"},
+        {"the same, with pods", NO_MANIFEST BEHIND_EARLIER, ONLY("data=2Gi"), FILE_SYSTEM,
+         .actions = "wait; ", .says = "*the expansion has not started*"},
         {"less is declared", NO_MANIFEST SET(DECLARES("1500Mi")), ONLY("data=2Gi"), .actions = EXPAND_PVCS,
          .says = "*declares are unchanged*deploy it*"},
         {"infeasible", NO_MANIFEST PVC(0, INFEASIBLE("2Gi")), ONLY("data=2Gi"),
