@@ -2,7 +2,9 @@
 #include "cmd/audit_complete.h"
 
 #include "audit/load/filter_values.h"
+#include "cmd/audit_cluster.h"
 #include "cmd/audit_options.h"
+#include "ctl/list_names.h"
 
 #include <ctype.h>
 
@@ -45,6 +47,48 @@ static bool offer_target(void *context, const struct journal_entry *intent)
     return offer_object(context, intent->object, intent->name);
 }
 
+static void offer_from_journals(const struct options *options, struct offers *offers)
+{
+    const char *namespace = option_text(options, "namespace");
+    struct journal_operation_filter owners = {.namespace = namespace, .limit = RECORDS_MAX};
+    struct journal_entry_filter targets = {.kinds = JOURNAL_KIND_BIT(JOURNAL_INTENT),
+                                           .namespace = namespace,
+                                           .limit = RECORDS_MAX,
+                                           .newest_first = true};
+    struct audit audit = {0};
+    (void)audit_options_open(options, NULL, &audit, NULL);
+    for (size_t i = 0; i < audit.count; i++) {
+        (void)journal_read_operations(audit.journals[i].reader, &owners, offer_owner, offers, NULL);
+        if (*offers->typed)
+            (void)journal_read_entries(audit.journals[i].reader, &targets, offer_target, offers, NULL);
+    }
+    audit_close(&audit);
+}
+
+/* Copying a cluster's journals would stall the shell, so this offers the objects that exist now. */
+static void offer_from_cluster(const struct options *options, struct offers *offers)
+{
+    static const enum kube_resource workloads[] = {KUBE_STATEFULSET, KUBE_NEOSET, KUBE_GITLABCORE};
+    /* --reconstruct reads only StatefulSets. */
+    struct ctl_names_query query = {.options = options,
+                                    .defaults_to_all = true,
+                                    .resources = workloads,
+                                    .count = audit_options_reconstruct(options) ? 1 : ARRAY_SIZE(workloads)};
+    enum kube_resource typed;
+    if (offers->kind) {
+        if (kube_resource_by_name(offers->kind, &typed) < 0)
+            return;
+        query.resources = &typed;
+        query.count = 1;
+    }
+    CLEANUP_JSON cJSON *names_by_kind = ctl_list_names(&query);
+    const cJSON *names = NULL, *name = NULL;
+    cJSON_ArrayForEach (names, names_by_kind)
+        cJSON_ArrayForEach (name, names)
+            if (!offer_object(offers, names->string, name->valuestring))
+                return;
+}
+
 static void complete_object(const struct options *options, const char *word, struct completions *completions)
 {
     struct audit_filter typed = {0};
@@ -55,20 +99,10 @@ static void complete_object(const struct options *options, const char *word, str
     (void)audit_parse_for(with_name, &typed, &memory, NULL);
     CLEANUP_JSON cJSON *words = json_new_array();
     struct offers offers = {.completions = completions, .typed = word, .kind = typed.object, .words = words};
-    const char *namespace = option_text(options, "namespace");
-    struct journal_operation_filter owners = {.namespace = namespace, .limit = RECORDS_MAX};
-    struct journal_entry_filter targets = {.kinds = JOURNAL_KIND_BIT(JOURNAL_INTENT),
-                                           .namespace = namespace,
-                                           .limit = RECORDS_MAX,
-                                           .newest_first = true};
-    struct audit audit = {0};
-    (void)audit_options_open(options, NULL, &audit, NULL);
-    for (size_t i = 0; i < audit.count; i++) {
-        (void)journal_read_operations(audit.journals[i].reader, &owners, offer_owner, &offers, NULL);
-        if (*word)
-            (void)journal_read_entries(audit.journals[i].reader, &targets, offer_target, &offers, NULL);
-    }
-    audit_close(&audit);
+    if (audit_reads_cluster(options) || audit_options_reconstruct(options))
+        offer_from_cluster(options, &offers);
+    else
+        offer_from_journals(options, &offers);
 }
 
 static void offer_word(void *completions, const char *word)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The names that Tab completion reads from the cluster. Never prints, and never waits long: without a
- * response in time there are no names. */
+ * Which names Tab completion offers for neosetctl's arguments. */
 #pragma once
 
 #include "cli/option.h"

@@ -46,6 +46,15 @@ offers "neoset/mysql :4" settle --as applied neoset/m
 offers "prod :4" status -n p
 offers ":4" convert ""
 
+audit_offers() { is "neoset-audit ${*:2}" "$1" "$(timeout 20 neoset-audit __complete "${@:2}" 2>&1 | xargs)"; } # wanted word...
+audit_offers "statefulset/legacy neoset/mysql neoset/redis neoset/orders :4" list --from-cluster --for ""
+audit_offers "neo/orders :4" postmortem --kubeconfig "~/two contexts" -n prod --for neo/
+audit_offers "NeoSet/mysql :4" list --from-cluster --for=NeoSet/m
+audit_offers "statefulset/legacy :4" postmortem --reconstruct --for ""
+audit_offers ":4" list --from-cluster --for nonsense/
+audit_offers ":4" list --context missing --for ""
+audit_offers ":4" list --journal missing.db --for ""
+
 # Every failure is silent.
 offers ":4" status gitlabcore/
 offers ":4" status --kubeconfig missing ""
@@ -57,6 +66,7 @@ is "a plugin that waits for a login" ":4" "$(timeout 20 neosetctl __complete sta
 is "the plugin is stopped" "1" "$(timeout 20 tail --pid "$(cat plugin)" -s 0.1 -f /dev/null && wc -l <plugin)"
 kill -STOP "$server"
 is "a server that does not respond" ":4" "$(timeout 20 neosetctl __complete status "" 2>&1)"
+audit_offers ":4" list --from-cluster --for ""
 kill -CONT "$server"
 
 mkdir bin functions
