@@ -81,6 +81,23 @@ static int read_limit(const struct program *program, int64_t *ret_us, struct err
     return text && duration_parse(text, ret_us, err) < 0 ? error_wrap(err, -ERROR_USAGE, "--timeout") : 0;
 }
 
+/* kubectl's `get` takes a kind. A NeoSet may have that name, so only a failed lookup is explained. */
+static int get_named(struct ctl_server *server, const char *name, cJSON **ret, struct error **err)
+{
+    enum kube_resource resource;
+    bool is_kind = kube_resource_by_name(name, &resource) == 0 && resource == KUBE_NEOSET;
+    CLEANUP_ERROR struct error *why = NULL;
+    int r = ctl_get_set(server, name, ret, &why);
+    if (r == -ERROR_NOT_FOUND && is_kind)
+        return error_set(
+            err, ERROR_NOT_FOUND,
+            "get takes a name, not a kind such as %s: to list the NeoSets, run `neosetctl get -n %s`", name,
+            server->namespace);
+    if (r < 0 && err)
+        *err = STEAL(why);
+    return r;
+}
+
 static int run_get(struct program *program, struct error **err)
 {
     struct ctl_server *server = &program->server;
@@ -92,7 +109,7 @@ static int run_get(struct program *program, struct error **err)
                          "or omit the name");
     if (name) {
         cJSON *object = NULL;
-        int r = ctl_get_set(server, name, &object, err);
+        int r = get_named(server, name, &object, err);
         if (r < 0)
             return r;
         objects = json_new_array();
@@ -479,22 +496,23 @@ static bool report_skipped(struct program *program)
 
 /* --- the program ---------------------------------------------------------------------------------------- */
 
-/* `status sts/NAME` is only about volumes, so a pipeline that took it for kubectl's command would wait for no
- * pod. */
-static int check_rollout_alias(const struct program *program, struct error **err)
+/* Sends the user to kubectl for a StatefulSet's rollout, also from `rollout status`. `status sts/NAME` is
+ * only about volumes, so a pipeline that took it for kubectl's command would wait for no pod. */
+static int check_statefulset_rollout(const struct program *program, struct error **err)
 {
     const struct option_alias *alias = option_command_alias(program->options);
-    const char *name = alias ? name_of_kind(program, KUBE_STATEFULSET) : NULL;
+    const char *word = alias ? alias->word : program->server.rollout_word;
+    const char *name = word ? name_of_kind(program, KUBE_STATEFULSET) : NULL;
     if (!name)
         return 0;
-    return error_set(err, ERROR_USAGE,
+    return error_set(err, alias ? ERROR_USAGE : ERROR_NOT_FOUND,
                      "Kubernetes rolls out a StatefulSet: run `kubectl rollout %s statefulset/%s -n %s`",
-                     alias->word, name, program->server.namespace);
+                     word, name, program->server.namespace);
 }
 
 static int run_command(struct program *program, struct error **err)
 {
-    int r = check_rollout_alias(program, err);
+    int r = check_statefulset_rollout(program, err);
     if (r < 0)
         return r;
     const char *command = option_command_name(program->options);

@@ -50,9 +50,12 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
         return error_set(err, ERROR_USAGE,
                          "--namespace and --all-namespaces contradict each other: give one of them");
     ret->cluster_flags = cluster_flags_of(options);
+    const char *command = option_command_name(options);
+    if (str_equal(command, "undo") || str_equal(command, "restart") || str_equal(command, "history"))
+        ret->rollout_word = command;
     ret->env = env_real_make();
     /* For `settle`, --as gives the step's outcome, not a user to impersonate. */
-    bool as_user = !str_equal(option_command_name(options), "settle");
+    bool as_user = !str_equal(command, "settle");
     struct kube_config_options wanted = {.kubeconfig = option_text(options, "kubeconfig"),
                                          .context = option_text(options, "context"),
                                          .terminal = plugin_terminal(options),
@@ -323,11 +326,12 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
                          "interrupted; run `neosetctl continue -n %s`",
                          name, server->namespace, server->namespace);
     if (exists(server, KUBE_STATEFULSET, name))
-        return error_set(
-            err, ERROR_NOT_FOUND,
-            "no NeoSet %s in namespace %s, but a StatefulSet. `kubectl rollout` controls its rollouts, and "
-            "`neosetctl why statefulset/%s -n %s` explains its pods and volumes",
-            name, server->namespace, name, server->namespace);
+        return error_set(err, ERROR_NOT_FOUND,
+                         "no NeoSet %s in namespace %s, but a StatefulSet. For its rollout, run "
+                         "`kubectl rollout %s statefulset/%s -n %s`. `neosetctl why statefulset/%s -n %s` "
+                         "explains its pods and volumes",
+                         name, server->namespace, server->rollout_word ?: "status", name, server->namespace,
+                         name, server->namespace);
     (void)ctl_list(server, KUBE_NEOSET, server->namespace, NULL, "NeoSets", &here, NULL);
     if (here && cJSON_GetArraySize(here) > 0) {
         CLEANUP_FREE char *names = names_of(here, false);

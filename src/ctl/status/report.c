@@ -374,6 +374,25 @@ static void add_changed_paths(struct buf *text, const cJSON *previous, const cJS
     kube_diff_specs(before, after, add_changed_path, text);
 }
 
+static cJSON *comparable_spec_of(const cJSON *revision)
+{
+    const cJSON *template = json_path(revision, "data", "spec", "template", NULL);
+    return cJSON_IsObject(template) ? edit_comparable_spec(template) : NULL;
+}
+
+/* After an adoption, the pods' template has two revisions: the StatefulSet's last and the NeoSet's first.
+ * Returns a text for the older of those, or NULL. The caller frees it. */
+static char *describe_twin(const cJSON *objects, const struct revision_views *revisions, size_t index)
+{
+    CLEANUP_JSON cJSON *own = comparable_spec_of(find_revision(objects, revisions->items[index].name));
+    for (size_t i = 0; own && i < index; i++) {
+        CLEANUP_JSON cJSON *newer = comparable_spec_of(find_revision(objects, revisions->items[i].name));
+        if (newer && json_equal(own, newer))
+            return xasprintf("same template as %" PRId64, revisions->items[i].number);
+    }
+    return NULL;
+}
+
 struct revision_status {
     const char *is;   /* for scripts, so it never changes */
     const char *text; /* for a terminal */
@@ -381,7 +400,8 @@ struct revision_status {
 
 /* Both are NULL if unknown. A status without provenRevisionNames says nothing about older revisions, and the
  * list omits those from before the controller began to keep it. */
-static struct revision_status status_of_revision(const struct set_view *set, const char *revision)
+static struct revision_status status_of_revision(const struct set_view *set, const char *revision,
+                                                 const char *twin)
 {
     if (str_equal(revision, set->current_revision))
         return (struct revision_status){"stable", "current"};
@@ -392,7 +412,7 @@ static struct revision_status status_of_revision(const struct set_view *set, con
     if (json_has_str(set->available_revisions, revision))
         return (struct revision_status){"was stable", "completed earlier"};
     if (cJSON_IsArray(set->available_revisions))
-        return (struct revision_status){"not seen stable", "no completion recorded"};
+        return (struct revision_status){"not seen stable", twin ?: "no completion recorded"};
     return (struct revision_status){0};
 }
 
@@ -411,7 +431,8 @@ void ctl_report_history(struct out *out, const struct sheet_look *look, const st
         CLEANUP_BUF struct buf changes = BUF_INIT(FINDING_BYTES_MAX);
         if (previous)
             add_changed_paths(&changes, previous, object);
-        struct revision_status status = status_of_revision(set, revision->name);
+        CLEANUP_FREE char *twin = describe_twin(objects, revisions, i);
+        struct revision_status status = status_of_revision(set, revision->name, twin);
         struct sheet_cell cells[REVISION_COLUMNS] = {
             [REVISION_ACTOR] = cell_text(kube_object_annotation(object, HISTORY_ACTOR_ANNOTATION)),
             [REVISION_CAUSE] = cell_text(kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION)),

@@ -335,8 +335,15 @@ static char *cause_of(const struct report *report)
         report->state == SIZES_DONE && ready < replicas
             ? xasprintf(". Only %lld of %lld pods are Ready", (long long)ready, (long long)replicas)
             : NULL;
-    return xasprintf("StatefulSet %s in %s: %s: %s%s", report->what->name, report->what->server->namespace,
-                     state, report->message, pods ?: "");
+    const char *name = report->what->name, *namespace = report->what->server->namespace;
+    CLEANUP_FREE char *rollout =
+        report->state == SIZES_DONE && !report->is_why
+            ? xasprintf(". This covers only the volumes: to wait for the pods, run `kubectl rollout status "
+                        "statefulset/%s -n %s`",
+                        name, namespace)
+            : NULL;
+    return xasprintf("StatefulSet %s in %s: %s: %s%s%s", name, namespace, state, report->message, pods ?: "",
+                     rollout ?: "");
 }
 
 static void add_text(struct buf *text, const struct report *report)

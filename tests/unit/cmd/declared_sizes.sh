@@ -30,7 +30,9 @@ deploy 1Gi
 kubectl wait --for=jsonpath='{.status.readyReplicas}'=2 sts/db --timeout=120s >/dev/null
 says 0 'Volumes done: 2 of 2 .*To expand the PVCs further, set the annotation .* only if .* admission policy is installed' why sts/db
 says 0 'templates data=1Gi $' status sts/db
+says 0 'only the volumes.*kubectl rollout status statefulset/db -n default' status sts/db -w
 says 1 'but a StatefulSet.*why statefulset/db' why db
+says 1 'kubectl rollout undo statefulset/db -n default' undo db
 says 1 'StatefulSet other' status sts/other
 says 64 'need a name, but got -n' continue --cancel -n default
 

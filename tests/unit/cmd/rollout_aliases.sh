@@ -28,6 +28,11 @@ says 2 'revision' rollout undo mysql --to-revision=7
 for word in status undo restart history pause resume; do
     says 64 "kubectl rollout $word statefulset/db -n default" rollout "$word" sts/db
 done
+for word in undo restart history; do
+    says 1 "kubectl rollout $word statefulset/db -n default" "$word" sts/db
+done
+says 1 'not a kind.*neosetctl get -n default' get neo
+says 1 '^neosetctl: no NeoSet other' get other
 says 0 'rollout status the same as .status --watch' rollout --help
 says 64 'unknown command rollout stop' rollout stop mysql
 says 0 '^neosetctl [0-9].* SQLite [0-9.]+ $' version

@@ -105,6 +105,7 @@ static void a_statefulset_becomes_a_neoset_and_back_without_a_restart(void **sta
     expect_run(stage, "adopt statefulset/db", 0, "adopted already", NULL);
     expect_run(stage, "history db -o csv", 0, "1,", NULL);
     assert_null(strstr(stage->run.output, "-kept-"));
+    expect_run(stage, "history db -o short", 0, "same template as 2", NULL);
     expect_run(stage, "adopt --undo db --dry-run", 0, "create StatefulSet db from the manifest backup", NULL);
     expect_run(stage, BACK, 0, "the same 3 pods, none restarted", NULL);
     assert_pods(stage, before, "StatefulSet");
