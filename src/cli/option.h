@@ -50,6 +50,9 @@ struct option_alias {
     const char *flag; /* is on unless the command line turns it off; may be NULL */
 };
 
+/* Continues an example's line, so that it fits 80 columns and can still be pasted into a shell. */
+#define OPTION_NEXT_LINE " \\\n    "
+
 struct option_example {
     const char *command; /* whose --help shows it, besides the man page; NULL: no command's */
     const char *what;

@@ -6,7 +6,7 @@
 #include "cli/style.h"
 #include "version.h"
 
-enum { TEXT_COLUMNS = 100, OVERVIEW_COLUMNS = 80, LEFT_COLUMN_MAX = 34 };
+enum { TEXT_COLUMNS = 80, LEFT_COLUMN_MAX = 28 };
 
 /* commands: a mask, 0: all. command NULL: the whole program. */
 static bool is_of(const struct option_program *program, uint64_t commands,
@@ -50,9 +50,9 @@ static char *option_sentence(const struct option_spec *spec)
 
 /* Appends text as words in lines that fit, each but the first behind indent spaces; column is where
  * the first begins. '\n' in text begins a new line. */
-static void add_wrapped(struct buf *out, const char *text, size_t indent, size_t column, size_t columns_max)
+static void add_wrapped(struct buf *out, const char *text, size_t indent, size_t column)
 {
-    size_t columns = MIN(look_columns(), columns_max);
+    size_t columns = MIN(look_columns(), (size_t)TEXT_COLUMNS);
     bool at_start = true;
     while (*text) {
         size_t word = strcspn(text, " \n");
@@ -91,7 +91,7 @@ static void add_row(struct buf *out, const char *left, size_t width, const char 
         buf_add_text(out, "  ");
     }
     buf_addf(out, "%*s", (int)(width - length + 2), "");
-    add_wrapped(out, right, width + 4, width + 4, TEXT_COLUMNS);
+    add_wrapped(out, right, width + 4, width + 4);
 }
 
 static void add_examples(struct buf *out, const struct option_program *program,
@@ -185,11 +185,35 @@ static char *overview_text(const struct option_program *program)
     /* A list so long that it needs groups leaves the description to the man page. */
     if (program->description && !program->commands->heading) {
         buf_add_char(&out, '\n');
-        add_wrapped(&out, program->description, 0, 0, OVERVIEW_COLUMNS);
+        add_wrapped(&out, program->description, 0, 0);
     }
     add_footer(&out, program, NULL);
     ENSURE(!out.overflowed);
     return buf_take(&out);
+}
+
+/* A long list of choices continues on the next line after a "|". */
+static void add_usage(struct buf *out, const struct option_program *program,
+                      const struct option_command *command)
+{
+    enum { INDENT = 4 };
+    const char *arguments = command ? command->arguments : program->arguments;
+    CLEANUP_FREE char *usage = xasprintf("Usage: %s%s%s%s%s [options]", program->name, command ? " " : "",
+                                         command ? command->name : "", arguments ? " " : "", arguments ?: "");
+    size_t column = 0;
+    buf_add_char(out, '\n');
+    for (const char *rest = usage; *rest;) {
+        const char *bar = strchr(rest, '|');
+        size_t length = bar ? (size_t)(bar - rest) + 1 : strlen(rest);
+        if (column > 0 && column + length > TEXT_COLUMNS) {
+            buf_addf(out, "\n%*s", INDENT, "");
+            column = INDENT;
+        }
+        buf_add(out, rest, length);
+        column += length;
+        rest += length;
+    }
+    buf_add_char(out, '\n');
 }
 
 char *option_help_text(const struct option_program *program, const struct option_command *command)
@@ -197,18 +221,15 @@ char *option_help_text(const struct option_program *program, const struct option
     if (!command && program->commands)
         return overview_text(program);
     struct buf out = BUF_INIT(OPTION_TEXT_MAX);
-    if (command)
-        buf_addf(&out, "%s %s: %s\n", program->name, command->name, command->help);
-    else
-        buf_addf(&out, "%s: %s\n", program->name, program->summary);
+    CLEANUP_FREE char *title = command ? xasprintf("%s %s: %s", program->name, command->name, command->help)
+                                       : xasprintf("%s: %s", program->name, program->summary);
+    add_wrapped(&out, title, 2, 0);
     add_examples(&out, program, command);
-    const char *arguments = command ? command->arguments : program->arguments;
-    buf_addf(&out, "\nUsage: %s%s%s%s%s [options]\n", program->name, command ? " " : "",
-             command ? command->name : "", arguments ? " " : "", arguments ? arguments : "");
+    add_usage(&out, program, command);
     const char *more = command ? command->more : program->description;
     if (more) {
         buf_add_char(&out, '\n');
-        add_wrapped(&out, more, 0, 0, TEXT_COLUMNS);
+        add_wrapped(&out, more, 0, 0);
     }
     add_options(&out, program, command);
     add_exits(&out, program, command);

@@ -310,14 +310,16 @@ static const struct option_example examples[] = {
     {"postmortem", "Report on an incident that nobody recorded",
      "neoset-audit postmortem --reconstruct --for sts/db -n shop > report.html"},
     {"postmortem", "Report on an incident, with its tables as CSV",
-     "neoset-audit postmortem --for NeoSet/mysql -n prod --since -2h --csv tables > report.html"},
+     "neoset-audit postmortem --for NeoSet/mysql -n prod --since -2h" OPTION_NEXT_LINE
+     "--csv tables > report.html"},
     {"postmortem", "Review an afternoon in a namespace",
      "neoset-audit postmortem -n prod --since 12:00 > report.html"},
     {"export", "Export operations for a spreadsheet",
      "neoset-audit export operations --since 2026-11-01 > november.csv"},
     {"export", "Export all entries as JSON lines", "neoset-audit export entries -o jsonl > history.jsonl"},
     {"sql", "Downtime by pod",
-     "neoset-audit sql 'SELECT pod, sum(duration_s) FROM outages GROUP BY pod' --since 30d"},
+     "neoset-audit sql 'SELECT pod, sum(duration_s) FROM outages GROUP BY pod'" OPTION_NEXT_LINE
+     "--since 30d"},
     {"sql", "Run a query from a file", "neoset-audit sql -o csv < query.sql > report.csv"},
     {"sql", "Save all tables for another tool", "neoset-audit sql --save history.db"},
     {"in-doubt", "Alert when a step has been in doubt for over a minute",

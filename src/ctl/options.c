@@ -52,7 +52,8 @@ static const struct option_command commands[] = {
              "-o table, "
              "CURRENT and TARGET are the images of the current revision and the update revision. With -o "
              "wide, FENCE is the partition: how many pods are held back. STAGE is status.currentPartition: "
-             "how many are still queued. In JSON these two are `fence` and `stage`.",
+             "how many are still queued. In JSON these two are `fence` and `stage`. WANTED is spec.replicas, "
+             "which kubectl shows as DESIRED.",
          .arguments_max = 1},
     [INDEX_STATUS] = {.name = "status",
                       .arguments = "NAME",
@@ -64,7 +65,8 @@ static const struct option_command commands[] = {
                           "It does not wait for volume expansion.\nWith "
                           "statefulset/NAME or sts/NAME, shows whether the PVCs have the "
                           "sizes that the StatefulSet declares; -w then waits until they do, and exits with "
-                          "3 if they cannot.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
+                          "3 if they cannot. It waits for no pod: for that, run `kubectl rollout "
+                          "status`.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
                           "instead; -w then waits until it fails or runs the selected version.\nThe column "
                           "IS shows a pod's revision: `stable` is the current revision (the last one that "
                           "was fully rolled out), `target` the update revision, and `other` any other. In "
@@ -83,16 +85,18 @@ static const struct option_command commands[] = {
                            "glc/NAME, explains a GitLab instance.",
                    .arguments_min = 1,
                    .arguments_max = 1},
-    [INDEX_HISTORY] = {.name = "history",
-                       .arguments = "NAME",
-                       .help = "list a NeoSet's revisions and, with --journal, its rollouts",
-                       .more = "A revision has completed once all pods have run it and were available "
-                               "together (status.provenRevisionNames). One that served on only some pods has "
-                               "no completion recorded.\nIn a pipe, the column IS takes the place of STATUS: "
-                               "`stable` is the current revision, `target` the update revision, `was stable` "
-                               "one that completed earlier, and `not seen stable` any other.",
-                       .arguments_min = 1,
-                       .arguments_max = 1},
+    [INDEX_HISTORY] =
+        {.name = "history",
+         .arguments = "NAME",
+         .help = "list a NeoSet's revisions and, with --journal, its rollouts",
+         .more = "A revision has completed once all pods have run it and were available "
+                 "together (status.provenRevisionNames). One that served on only some pods has "
+                 "no completion recorded. After an adoption, the StatefulSet's last revision has the same "
+                 "template as the NeoSet's first.\nIn a pipe, the column IS takes the place of STATUS: "
+                 "`stable` is the current revision, `target` the update revision, `was stable` "
+                 "one that completed earlier, and `not seen stable` any other.",
+         .arguments_min = 1,
+         .arguments_max = 1},
     [INDEX_UNDO] =
         {.name = "undo",
          .arguments = "NAME",
@@ -287,7 +291,8 @@ static const struct option_command commands[] = {
              "backs up the StatefulSet's manifest in the cluster, deletes the StatefulSet with "
              "cascade=orphan and recreates it with the new sizes. Any other change to volumeClaimTemplates "
              "is refused before anything is written. If interrupted, rerun the command or run `neosetctl "
-             "continue`. The rest of the manifest is not applied: apply it afterwards as usual."},
+             "continue`. The rest of the manifest is not applied: apply it afterwards as usual. With "
+             "--dry-run, it does the same as `neosetctl resize plan`."},
     [INDEX_RESIZE_RECOVER] =
         {.name = "resize recover",
          .help = "retry a failed volume expansion with a smaller size",
@@ -357,7 +362,8 @@ static const struct option_spec specs[] = {
      .repeats = true},
     {.name = "watch",
      .letter = 'w',
-     .help = "watch until the rollout ends; redraws on a terminal, otherwise prints a line for each change",
+     .help = "watch until the rollout ends, or a StatefulSet's volumes have their size; redraws on a "
+             "terminal, otherwise prints a line for each change",
      .commands = OF(STATUS)},
     {.name = "to-revision",
      .value = "N",
@@ -369,7 +375,7 @@ static const struct option_spec specs[] = {
      .true_word = "server",
      .false_word = "none",
      .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE) | OF(RESTART) | OF(SET_IMAGE) | OF(REPLACE) |
-                 OF(RESIZE_EXPAND)},
+                 OF(RESIZE_EXPAND) | OF(RESIZE_CONVERGE)},
     {.name = "size",
      .value = "[TEMPLATE=]SIZE",
      .help = "the new size, such as 20Gi; with several claim templates, data=20Gi",
@@ -539,13 +545,14 @@ static const struct option_example examples[] = {
     {"run-hook", "Try a hook before you deploy it",
      "neosetctl run-hook db afterUpdate db-1 --patch-file hooks.yaml"},
     {"adopt", "Preview the steps, then print the NeoSet manifest",
-     "neosetctl adopt statefulset/db --dry-run && neosetctl adopt statefulset/db --dry-run -o yaml"},
+     "neosetctl adopt statefulset/db --dry-run &&" OPTION_NEXT_LINE
+     "neosetctl adopt statefulset/db --dry-run -o yaml"},
     {"adopt", "Add the hooks of a preset", "neosetctl adopt statefulset/db --patch-file redis-sentinel.yaml"},
     {"adopt", "Convert a StatefulSet, then restore it",
      "neosetctl adopt statefulset/db && neosetctl adopt --undo db"},
     {"convert", "Convert every StatefulSet of an overlay", "kubectl kustomize prod | neosetctl convert"},
     {"convert", "Convert one StatefulSet, and set a field that only a NeoSet has",
-     "neosetctl convert db -f app.yaml --patch 'spec: {updateStrategy: {type: InPlace}}'"},
+     "neosetctl convert db -f app.yaml" OPTION_NEXT_LINE "--patch 'spec: {updateStrategy: {type: InPlace}}'"},
     {"convert", "As a post-renderer of Helm 3",
      "helm upgrade db ./chart --post-renderer neosetctl --post-renderer-args convert"},
     {"continue", "List interrupted operations and the commands that resume them",
@@ -553,7 +560,8 @@ static const struct option_example examples[] = {
     {"continue", "Finish the interrupted resizes in a namespace", "neosetctl continue -n prod"},
     {"continue", "Give up a resize to a mistyped size", "neosetctl continue -n prod --cancel db"},
     {"settle", "Record that a write never took effect",
-     "neosetctl settle pod/mysql-2 --step 0123456789abcdef-46 --as absent --reason \"the node was gone\""},
+     "neosetctl settle pod/mysql-2 --step 0123456789abcdef-46 --as absent" OPTION_NEXT_LINE
+     "--reason \"the node was gone\""},
     {"plan", "Preview a Helm upgrade", "helm template db ./chart | neosetctl plan -n prod -f -"},
     {"plan", "In CI, fail if a pod would be recreated or deleted",
      "neosetctl plan -f deploy/ -n prod --fail-on recreate,delete"},
@@ -564,19 +572,20 @@ static const struct option_example examples[] = {
     {"bridge", "Link each row to its postmortem", "neosetctl bridge -A --journal journal.db"},
     {"resize expand", "Give a full disk more room", "neosetctl resize expand sts/db --size 20Gi -n prod"},
     {"resize expand", "Expand the PVCs of two claim templates, and wait for their file systems",
-     "neosetctl resize expand sts/db --size data=20Gi --size wal=4Gi --wait-for-filesystem"},
+     "neosetctl resize expand sts/db --size data=20Gi --size wal=4Gi" OPTION_NEXT_LINE
+     "--wait-for-filesystem"},
     {"resize job", "Generate a Job for Flux to run first",
      "neosetctl resize job -f render.yaml -n prod > pre/resize.yaml"},
     {"resize declared", "Inspect the script's input", "neosetctl resize declared -f render.yaml | jq ."},
     {"resize script", "Run the script from your machine",
-     "neosetctl resize script > resize.sh && RESIZE_NAMESPACE=prod RESIZE_DECLARED=$(neosetctl resize "
-     "declared -f "
-     "render.yaml) sh resize.sh"},
+     "neosetctl resize script > resize.sh && RESIZE_NAMESPACE=prod" OPTION_NEXT_LINE
+     "RESIZE_DECLARED=$(neosetctl resize declared -f render.yaml) sh resize.sh"},
     {"resize plan", "Check a resize", "neosetctl resize plan -f db.yaml -n prod"},
     {"resize converge", "Expand the volumes, then apply the rest of the manifest",
-     "neosetctl resize converge -f db.yaml -n prod && kubectl apply -f db.yaml -n prod"},
+     "neosetctl resize converge -f db.yaml -n prod &&" OPTION_NEXT_LINE "kubectl apply -f db.yaml -n prod"},
     {"resize converge", "Expand the volumes of pods that are not Ready because their disks are full",
-     "neosetctl resize converge -f db.yaml -n prod --allow-degraded --wait-for-filesystem"},
+     "neosetctl resize converge -f db.yaml -n prod" OPTION_NEXT_LINE
+     "--allow-degraded --wait-for-filesystem"},
     {"resize recover", "After lowering the size in db.yaml", "neosetctl resize recover -f db.yaml -n prod"},
     {0},
 };

@@ -131,6 +131,7 @@ int ctl_resize_plan(const struct ctl_resize *run, struct error **err)
     struct out messages;
     out_init(&messages, STDERR_FILENO);
     int r = read_sets(run, &sets, err);
+    sets.common.goal.waits_for_file_system = false; /* `resize converge --dry-run` may have the flag */
     if (!sheet_is_table(run->look))
         sets.common.out = &messages;
     for (size_t i = 0; r == 0 && i < sets.count; i++) {
@@ -293,7 +294,7 @@ static int converge_all(const struct ctl_resize *run, bool recovers, struct erro
 
 int ctl_resize_converge(const struct ctl_resize *run, struct error **err)
 {
-    return converge_all(run, false, err);
+    return option_flag(run->options, "dry-run") ? ctl_resize_plan(run, err) : converge_all(run, false, err);
 }
 
 int ctl_resize_recover(const struct ctl_resize *run, struct error **err)

@@ -52,6 +52,9 @@ gives() { # EXIT-CODE REGEX ARGUMENT...
     [[ $? = "$1" && $output =~ $2 ]] || ! echo "$output"
 }
 
+for script in neoset-history neoset-sandbox; do
+    is "the help of $script fits" "" "$(tools/$script --help | awk 'length > 80; END { if (!NR) print "empty" }')"
+done
 check "list is the default" gives 0 rollout
 check "copies are kept" gives 0 '594 entries' --dir "$scratch/a b" -- verify
 check "one for each replica" test -s "$scratch/a b/c-0.db" -a -s "$scratch/a b/c-1.db"

@@ -79,6 +79,9 @@ is "continue finishes it, also after the old size and a refused one" "2Gi 2Gi" "
 is "the StatefulSet and its pods are not written" "$before" "$(versions)"
 
 size=2Gi manifest db data >"$scratch/new.yaml"
+size=3Gi manifest db data >"$scratch/larger.yaml"
+says 0 'data-db-1 simulated 2Gi 3Gi .*then the StatefulSet is recreated' resize converge -f "$scratch/larger.yaml" --dry-run --wait-for-filesystem
+is "converge --dry-run writes nothing" "2Gi 2Gi $before" "$(requests db) $(versions)"
 says 0 'converged to data=2Gi, recreated' resize converge -f "$scratch/new.yaml"
 is "the history" "data=2Gi,(expand) completed; data=2Gi completed" "$(operations)"
 

@@ -302,16 +302,22 @@ static void help_lists_commands_first_and_leaves_details_to_each(void **state)
 
 static const struct option_program *const programs[] = {&audit_program, &neosetctl_program};
 
-static void help_fits_into_a_hundred_columns_and_is_aligned(void **state)
+static void expect_80_columns(const struct option_program *program, const struct option_command *command)
+{
+    CLEANUP_FREE char *text = option_help_text(program, command);
+    for (char *rest = text, *line = NULL; (line = strsep(&rest, "\n"));)
+        if (strlen(line) > 80)
+            fail_msg("wider than 80 columns: %s", line);
+}
+
+static void every_help_fits_80_columns(void **state)
 {
     (void)state;
+    expect_80_columns(&controller_program, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
-        for (int c = -1; c < 0 || programs[i]->commands[c].name; c++) {
-            CLEANUP_FREE char *text = option_help_text(programs[i], c < 0 ? NULL : &programs[i]->commands[c]);
-            for (char *line = strtok(text, "\n"); line; line = strtok(NULL, "\n"))
-                if (strlen(line) > 100 && !strstr(line, programs[i]->name))
-                    fail_msg("too long: %s", line);
-        }
+        expect_80_columns(programs[i], NULL);
+        for (const struct option_command *command = programs[i]->commands; command->name; command++)
+            expect_80_columns(programs[i], command);
     }
 }
 
@@ -329,13 +335,10 @@ static void top_level_help_fits_a_screen(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
         CLEANUP_FREE char *text = option_help_text(programs[i], NULL);
         assert_in_range(count_of(text, "\n"), 1, 45);
-        for (char *rest = text, *line = NULL; (line = strsep(&rest, "\n"));)
-            if (strlen(line) > 80)
-                fail_msg("wider than 80 columns: %s", line);
     }
     /* The controller has no commands, so its one page holds every option. */
     CLEANUP_FREE char *text = option_help_text(&controller_program, NULL);
-    assert_in_range(count_of(text, "\n"), 1, 60);
+    assert_in_range(count_of(text, "\n"), 1, 81);
 }
 
 static void help_has_groups_and_man_pages_name_files(void **state)
@@ -591,7 +594,7 @@ int main(void)
         cmocka_unit_test(a_value_may_begin_with_a_dash),
         cmocka_unit_test(numbers_are_whole_and_bounded),
         cmocka_unit_test(help_lists_commands_first_and_leaves_details_to_each),
-        cmocka_unit_test(help_fits_into_a_hundred_columns_and_is_aligned),
+        cmocka_unit_test(every_help_fits_80_columns),
         cmocka_unit_test(help_has_groups_and_man_pages_name_files),
         cmocka_unit_test(top_level_help_fits_a_screen),
         cmocka_unit_test(help_lists_each_option_once),
