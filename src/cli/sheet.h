@@ -69,8 +69,7 @@ enum sheet_type {
 #define IN_TABLES (IN_TABLE | IN_WIDE)
 #define IN_ALL (IN_TABLES | IN_DATA)
 #define IF_VARIED 8U /* a short table leaves it out if all rows have the same value */
-#define IF_ROOM 16U  /* on a terminal, a short table leaves it out if the other columns then fit on one line \
-                      */
+#define IF_ROOM 16U  /* a short table leaves it out if the other columns then fit on a terminal's line */
 
 struct sheet_column {
     const char *name;  /* in JSON, CSV, YAML: "begun" */
