@@ -8,26 +8,23 @@ build=${NEOSET_BUILD:-build/gcc}
 docs=deploy/docs
 # shellcheck source=../../lib/kubesim.sh
 . tests/lib/kubesim.sh
+# shellcheck source=../../lib/checks.sh
+. tests/lib/checks.sh
 need kubectl
 start_kubesim --crd deploy/crd.yaml --kubelet ok --volumes
 PATH=$(realpath "$build"):$(dirname "$(realpath -s "$kubectl")"):$PATH
 export XDG_STATE_HOME=$scratch NEOSET_JOURNAL=$scratch/journal.db
-passed=0 failed=0
 
-is() { # WHAT EXPECTED ACTUAL
-    if [ -n "$2" ] && [ "$2" = "$3" ]; then
-        passed=$((passed + 1))
-    else
-        failed=$((failed + 1))
-        printf 'FAIL %s: wanted\n%s\ngot\n%s\n' "$1" "$2" "$3"
-    fi
+# What is wanted comes from a page, so it is empty if the page no longer has it.
+is_as_written() { # WHAT WANTED GOT
+    if [ -n "$2" ]; then is "$@"; else count_failure "$1: the page lacks it"; fi
 }
 
 # --- the flags ---
 
 # commands.md is generated from --help, and has all flags and their defaults.
 while read -r flag; do
-    is "the flag $flag of controller.md exists" "$flag" "$(neoset-controller --help | grep -oE -m 1 -e "^  (-., |    )?$flag( |$)" | grep -o -e "$flag")"
+    is_as_written "the flag $flag of controller.md exists" "$flag" "$(neoset-controller --help | grep -oE -m 1 -e "^  (-., |    )?$flag( |$)" | grep -o -e "$flag")"
 done < <(grep -oE -e '--[a-z][a-z-]+' $docs/reference/controller.md | sort -u)
 
 # --- the manifest ---
@@ -52,7 +49,7 @@ is "each pod was updated and rolled back in place" "redis:7.4/2 redis:7.4/2 redi
 
 gitlabcore=$(sed -n '/^apiVersion: apps.gitlab.com/,/^```/p' $docs/gitlab.md | sed '$d')
 example=$(sed -n '/^apiVersion/,$p' deploy/gitlabcore/example.yaml)
-is "the guide's GitLabCore is the start of the example" "$gitlabcore" "${example:0:${#gitlabcore}}"
+is_as_written "the guide's GitLabCore is the start of the example" "$gitlabcore" "${example:0:${#gitlabcore}}"
 
 # --- the tables ---
 
@@ -62,9 +59,8 @@ for page in rollouts history reference/postmortem; do
         header=$(tr -s ' ' <<<"$header")
         [[ $command != *neoset[c-]* || $command = *' -o '* ]] || command+=' -o short' # the pages show a terminal
         actual=$(env -C "$scratch" sh -c "$command" 2>/dev/null </dev/null | sed -n 1p | tr -s ' ')
-        is "the columns of '$command' in $page.md" "$header" "${actual:0:${#header}}"
+        is_as_written "the columns of '$command' in $page.md" "$header" "${actual:0:${#header}}"
     done < <(awk '/^[A-Z]+  +[A-Z]/ && previous ~ /^\$ / { print substr(previous, 3); print } { previous = $0 }' $docs/$page.md)
 done
 
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+report
