@@ -505,6 +505,12 @@ static int check_statefulset_rollout(const struct program *program, struct error
     const char *name = word ? name_of_kind(program, KUBE_STATEFULSET) : NULL;
     if (!name)
         return 0;
+    if (str_equal(word, "pause") || str_equal(word, "resume"))
+        return error_set(
+            err, alias ? ERROR_USAGE : ERROR_NOT_FOUND,
+            "a StatefulSet has no pause, so `kubectl rollout %s statefulset/%s -n %s` fails too: "
+            "hold its rollout with spec.updateStrategy.rollingUpdate.partition",
+            word, name, program->server.namespace);
     return error_set(err, alias ? ERROR_USAGE : ERROR_NOT_FOUND,
                      "Kubernetes rolls out a StatefulSet: run `kubectl rollout %s statefulset/%s -n %s`",
                      word, name, program->server.namespace);

@@ -51,8 +51,10 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
                          "--namespace and --all-namespaces contradict each other: give one of them");
     ret->cluster_flags = cluster_flags_of(options);
     const char *command = option_command_name(options);
-    if (str_equal(command, "undo") || str_equal(command, "restart") || str_equal(command, "history"))
-        ret->rollout_word = command;
+    static const char *const rollout_words[] = {"undo", "restart", "history", "pause", "resume"};
+    for (size_t i = 0; i < ARRAY_SIZE(rollout_words); i++)
+        if (str_equal(command, rollout_words[i]))
+            ret->rollout_word = command;
     ret->env = env_real_make();
     /* For `settle`, --as gives the step's outcome, not a user to impersonate. */
     bool as_user = !str_equal(command, "settle");

@@ -16,7 +16,7 @@ struct ctl_server {
     char *pod_namespace; /* what kubectl would take instead (default_namespace.h), or NULL */
     bool all_namespaces;
     char *cluster_flags;      /* " --context NAME" and the like, as given, for the commands that we print */
-    const char *rollout_word; /* the command, if `kubectl rollout` has it for a StatefulSet; else NULL */
+    const char *rollout_word; /* the command, if `kubectl rollout` has it too; else NULL */
     int64_t timeout_us;
     bool has_default_timeout;
 

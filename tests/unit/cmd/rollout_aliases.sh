@@ -28,9 +28,10 @@ says 2 'revision' rollout undo mysql --to-revision=7
 for word in status undo restart history pause resume; do
     says 64 "kubectl rollout $word statefulset/db -n default" rollout "$word" sts/db
 done
-for word in undo restart history; do
+for word in undo restart history pause resume; do
     says 1 "kubectl rollout $word statefulset/db -n default" "$word" sts/db
 done
+says 64 'no pause.*partition' rollout pause sts/db
 says 1 'not a kind.*neosetctl get -n default' get neo
 says 1 '^neosetctl: no NeoSet other' get other
 says 0 'rollout status the same as .status --watch' rollout --help
