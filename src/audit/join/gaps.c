@@ -45,15 +45,6 @@ static bool add_term(void *context, const struct journal_entry *entry)
     return true;
 }
 
-static bool report_pruned(void *context, const struct journal_entry *oldest)
-{
-    struct search *search = context;
-    if (record_overlaps(&search->range, 0, oldest->at_us))
-        search->each(search->context,
-                     &(struct gap){.is_pruned = true, .until_us = oldest->at_us, .journal = search->journal});
-    return add_term(search, oldest);
-}
-
 static void report_unrecorded(const struct search *search, struct gap gap)
 {
     gap.is_unwatched = true;
@@ -101,28 +92,52 @@ static bool take_time(void *context, const struct journal_entry *entry)
     return false;
 }
 
+/* For a term whose election is not known, because retention has removed its start. */
+static bool may_share_lease(const struct term *a, const struct term *b)
+{
+    return !a->journal->is_neosetctl && !b->journal->is_neosetctl;
+}
+
+/* A standby writes notes too, but only about itself. */
+static bool take_leaders_time(void *context, const struct journal_entry *entry)
+{
+    return (entry->kind == JOURNAL_NOTE && !entry->namespace) || take_time(context, entry);
+}
+
+/* The time of the term's last write, and of its last write or note. A leader notes what it sees until it
+ * hands over, which can be days after its last write. Each is 0 if retention has left none. */
+static int read_end(const struct term *term, int64_t *ret_written_us, int64_t *ret_noted_us,
+                    struct error **err)
+{
+    /* Only a leader writes these kinds. */
+    struct journal_entry_filter last = {.after_seq = term->seq - 1,
+                                        .through_seq = term->last_seq,
+                                        .kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH) |
+                                                 JOURNAL_KIND_BIT(JOURNAL_INTENT),
+                                        .newest_first = true};
+    if (term->journal->records_statefulsets)
+        last.kinds |= JOURNAL_KIND_BIT(JOURNAL_BEGIN);
+    *ret_written_us = *ret_noted_us = 0;
+    int r = journal_read_entries(term->journal->reader, &last, take_time, ret_written_us, err);
+    last.kinds |= JOURNAL_KIND_BIT(JOURNAL_NOTE);
+    return r < 0 ? r
+                 : journal_read_entries(term->journal->reader, &last, take_leaders_time, ret_noted_us, err);
+}
+
 /* before: NULL if `after` is the first known term. after: NULL if `before` is the last. */
 static int report_missing(const struct search *search, const struct term *before, const struct term *after,
                           struct error **err)
 {
     struct gap gap = {.until_us = after ? after->begun_us : 0};
+    for (const struct term *term = search->terms; after && term < search->terms + search->count; term++)
+        if (term->is_pruned && term->epoch + 1 == after->epoch && may_share_lease(term, after))
+            gap.journal = term->journal;
     if (before) {
-        /* Only a leader writes these kinds. */
-        struct journal_entry_filter last = {.through_seq = before->last_seq,
-                                            .kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH) |
-                                                     JOURNAL_KIND_BIT(JOURNAL_INTENT),
-                                            .limit = 1,
-                                            .newest_first = true};
-        if (before->journal->records_statefulsets)
-            last.kinds |= JOURNAL_KIND_BIT(JOURNAL_BEGIN);
-        gap.since_us = before->begun_us;
-        int r = journal_read_entries(before->journal->reader, &last, take_time, &gap.since_us, err);
-        /* A leader notes what it sees until it hands over, which can be days after its last write. */
-        last.kinds |= JOURNAL_KIND_BIT(JOURNAL_NOTE);
-        if (r == 0)
-            r = journal_read_entries(before->journal->reader, &last, take_time, &gap.hides_changes_us, err);
+        int r = read_end(before, &gap.since_us, &gap.hides_changes_us, err);
         if (r < 0)
             return r;
+        gap.since_us = gap.since_us ?: before->begun_us;
+        gap.hides_changes_us = gap.hides_changes_us ?: before->begun_us;
         if (!after)
             gap.since_us = MAX(gap.since_us, before->journal->watched_us);
     }
@@ -248,6 +263,33 @@ static const struct term *previous_term(const struct term *terms, size_t index)
     return best;
 }
 
+/* A standby's entries keep the epoch of its last term. */
+static bool had_successor(const struct term *terms, size_t index)
+{
+    for (size_t i = 0; i < index; i++)
+        if (terms[i].epoch > terms[index].epoch && may_share_lease(&terms[i], &terms[index]))
+            return true;
+    return false;
+}
+
+/* The term at this index begins with the oldest entry that retention has left. Another journal can still have
+ * the term before it, and then the gap begins where that one ends. */
+static int report_pruned(const struct search *search, size_t index, struct error **err)
+{
+    const struct term *term = &search->terms[index], *before = previous_term(search->terms, index);
+    struct gap gap = {.is_pruned = true, .until_us = term->begun_us, .journal = term->journal};
+    int64_t written_us = 0, noted_us = 0;
+    int r = read_end(term, &written_us, &noted_us, err);
+    gap.is_of_standby = !noted_us && had_successor(search->terms, index);
+    if (r == 0 && before && !gap.is_of_standby && may_share_lease(before, term)) {
+        r = read_end(before, &written_us, &noted_us, err);
+        gap.since_us = gap.hides_changes_us = noted_us < gap.until_us ? noted_us : 0;
+    }
+    if (r == 0 && record_overlaps(&search->range, gap.since_us, gap.until_us))
+        search->each(search->context, &gap);
+    return r;
+}
+
 int gaps_each(struct audit *audit, int64_t since_us, int64_t until_us, gap_each *each, void *context,
               struct error **err)
 {
@@ -262,8 +304,8 @@ int gaps_each(struct audit *audit, int64_t since_us, int64_t until_us, gap_each 
         if (search.journal->is_implicit || !audit_reads(audit, search.journal))
             continue;
         if (search.journal->meta->pruned_seq > 0)
-            r = journal_read_entries(reader, &(struct journal_entry_filter){.limit = 1}, report_pruned,
-                                     &search, err);
+            r = journal_read_entries(reader, &(struct journal_entry_filter){.limit = 1}, add_term, &search,
+                                     err);
         if (r == 0)
             r = journal_read_entries(reader,
                                      &(struct journal_entry_filter){.kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH)},
@@ -273,7 +315,9 @@ int gaps_each(struct audit *audit, int64_t since_us, int64_t until_us, gap_each 
         qsort(search.terms, search.count, sizeof *search.terms, compare_terms);
     for (size_t i = 0; r == 0 && i < search.count; i++) {
         const struct term *before = previous_term(search.terms, i);
-        if (!search.terms[i].is_pruned && search.terms[i].epoch > (before ? before->epoch : 0) + 1)
+        if (search.terms[i].is_pruned)
+            r = report_pruned(&search, i, err);
+        else if (search.terms[i].epoch > (before ? before->epoch : 0) + 1)
             r = restarts_follows_other(search.terms[i].journal, search.terms[i].seq, search.terms[i].epoch,
                                        err);
         if (r > 0)

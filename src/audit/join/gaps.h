@@ -15,7 +15,9 @@ struct gap {
     /* From this time on, a leader whose entries were not read can have carried out a change. 0 if nobody led,
      * as the next leader then finds the change. */
     int64_t hides_changes_us;
-    const struct audit_journal *journal; /* with is_pruned or is_lost */
+    /* With is_pruned or is_lost. Also for a leader's whole term, if retention has removed it from there. */
+    const struct audit_journal *journal;
+    bool is_of_standby;    /* with is_pruned: it did not lead then, and an earlier term has its own gap */
     bool is_suspended;     /* with is_unwatched: the machine slept. Otherwise the watches failed */
     bool is_stop;          /* with is_unwatched: no process was recording */
     bool is_reconstructed; /* with is_unwatched: from the recorder's stop to the run of --reconstruct */

@@ -216,8 +216,10 @@ static const struct pod_outage *add_failed_scale(struct incidents *incidents,
     }
     activities_done(&waits);
     time.ready_down = MAX(ready, lacks_first || (has_unstarted && !has_started) ? 0 : 1);
+    /* A new leader dates a StatefulSet's scale by its edit, which can precede the states that it has. */
+    int64_t seen_us = scale->observed.is_set ? time.up_us : time.down_us;
     time.has_members =
-        !older_applies(incidents, &(struct workload_time){time.namespace, time.owner, 0, time.down_us});
+        !older_applies(incidents, &(struct workload_time){time.namespace, time.owner, 0, seen_us});
     return APPEND(incidents->failed_scales, incidents->failed_scale_count, time);
 }
 

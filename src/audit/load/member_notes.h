@@ -50,6 +50,9 @@ struct noted_state {
     bool is_open;  /* until_us is only the last time at which the state is known */
     bool is_found; /* since_us is an estimate, and states before it can be missing */
     bool is_repeated;
+    /* Retention's cut, if that may have removed the note before this one. Otherwise 0. */
+    int64_t cut_us;
+    bool has_begun_outage; /* only known with cut_us */
     const struct audit_journal *journal;
     int64_t seq, noted_us;
     /* The state before, of the same member or workload; NULL for the first. It can be of another pod with the

@@ -355,6 +355,9 @@ char *gap_text(const struct audit *audit, const struct gap *gap)
         return xasprintf(
             "%ss were not recorded between %s and %s, because the %s %s", gap->kind ?: "Workload", since,
             until, str_equal(gap->kind, "StatefulSet") ? "recorder" : "controller", why_unrecorded(gap));
+    if (gap->journal)
+        return xasprintf("Retention removed what the leader wrote to journal %s between %s and %s",
+                         gap->journal->prefix, since, until);
     return xasprintf(
         "Another controller led between %s and %s, and its journal was not read; add it with --journal",
         since, until);

@@ -4,7 +4,7 @@
  * replacing gaps_each(), the last reading before the members are joined.
  *
  * The text has statements "SECOND SUBJECT WORD...", each ending in ";". The StatefulSet and its pods keep
- * what a statement does not change, and their notes also take found, repeated and noted=.
+ * what a statement does not change, and their notes also take found, repeated, foreign and noted=.
  *
  *     db         the StatefulSet: replicas= start= on_delete scale_deletes gone
  *     db-N       a pod: new up down term gone released gated exit[=CODE] rev= image= reason= waiting=
@@ -13,8 +13,9 @@
  *                stopped (not restarted yet) init sidecar=IMAGE pvc=UID volume= capacity= pvc_term no_pvc
  *     neoset     the later statements are about the NeoSet of the same name
  *     gap        until=; without it, the gap lasts
+ *     cut        retention has removed the notes before it; since= (the end of another journal's term)
  *     row        of an outage: pod= until= reason= code= update of=OPERATION foreign (another journal's)
- *                rev= past window uncounted proven
+ *                rev= past window uncounted proven replicas= removed flapping
  *     failover   the same, and so is overlap
  *     stall      until= reason=
  *     rollout    id= until= outcome= rev= from= number= restores= failed= found held other (workload)
@@ -204,7 +205,7 @@ static inline void day_add_note(cJSON *states, const char *name, int64_t at_us)
     if (word("downs"))
         day_set(json_get(detail, MEMBER_FOLDED), MEMBER_DOWNS, word_number("downs"));
     CLEANUP_FREE char *text = json_print(detail);
-    member_notes_add(&day.incidents.members.noted, day.audit.journals,
+    member_notes_add(&day.incidents.members.noted, &day.audit.journals[word("foreign") != NULL],
                      &(struct journal_entry){.seq = day.seq,
                                              .at_us = word_us("noted", at_us),
                                              .action = is_workload ? MEMBER_NOTE_WORKLOAD : MEMBER_NOTE,
@@ -222,6 +223,9 @@ static inline struct pod_outage day_outage(int64_t at_us)
                                .up_us = word_us("until", day.audit.journals->watched_us),
                                .is_open = !word("until"),
                                .is_update = word("update") != NULL,
+                               .is_removed = word("removed") != NULL,
+                               .bound = word("flapping") ? BOUND_AT_MOST : BOUND_EXACT,
+                               .replicas = (int)word_number("replicas"),
                                .source = word("window") ? OUTAGE_WINDOW
                                          : word("past") ? OUTAGE_PROVEN
                                                         : OUTAGE_RECORDED,
@@ -309,6 +313,12 @@ static inline void day_add(cJSON *states, const char *subject, int64_t at_us)
     } else if (str_equal(subject, "gap")) {
         members_add_gap(&day.incidents.members,
                         &(struct gap){.since_us = at_us, .until_us = word_us("until", 0)});
+    } else if (str_equal(subject, "cut")) {
+        members_add_gap(&day.incidents.members, &(struct gap){.is_pruned = true,
+                                                              .since_us = word_us("since", 0),
+                                                              .hides_changes_us = word_us("since", 0),
+                                                              .until_us = at_us,
+                                                              .journal = day.audit.journals});
     } else if (str_equal(subject, "row")) {
         APPEND(notes->outages, notes->outage_count, day_outage(at_us));
     } else if (str_equal(subject, "proven")) {

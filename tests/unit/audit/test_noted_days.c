@@ -126,6 +126,41 @@ CASE(a_pod_that_is_found_down_had_served_unless_it_handed_over)
         {"50 db replicas=1; 51 db-0 new created=0 down found; 50 row;", "50: 0/1 short"});
 }
 
+#define PEER "100 cut; 5 db-1 new created=0 up repeated noted=500;"
+#define CUT PEER "0 db replicas=2 repeated noted=500;"
+
+CASE(a_pods_first_note_after_a_cut_tells_whether_it_had_served)
+{
+    CHECK_ROWS(levels, {CUT "200 db-0 new created=0 up ready_at=5 term;", "100: 2/2; 200: 1/2 short"},
+               {CUT "200 db-0 new created=0 down; 200 row;", "100: 2/2; 200: 1/2 short"},
+               {CUT "200 db-0 new created=0 up; 50 row until=200;",
+                "50: 1/2 short at least; 100: 1/2 short; 200: 2/2"},
+               {CUT "200 db-0 new created=0 up; 50 row until=200 flapping;",
+                "50: 1/2 short about; 100: 1/2 short at most; 200: 2/2"},
+               /* A pod that does not return can be a standby. */
+               {CUT "200 db-0 new created=0 down ready_at=50; 50 row;", "50: 1/2 at least; 100: 1/2"},
+               {CUT "200 db-0 new created=0 down ready_at=50; 50 row until=300 removed;",
+                "50: 1/2 at least; 100: 1/2"},
+               /* Another journal has an earlier term. */
+               {"0 db replicas=1 foreign; 0 db-0 new foreign; 5 db-0 up foreign; 300 cut since=100;"
+                "500 db-0 new created=200 up ready_at=210 term;",
+                "90: 1/1 at least; 210: 1/1; 500: 0/1 short"});
+}
+
+CASE(the_desired_count_before_a_workloads_first_note_needs_a_proof)
+{
+    CHECK_ROWS(
+        levels,
+        {PEER "200 db-0 new created=0 down; 200 row until=250 replicas=2; 250 db-0 up; 300 db replicas=3;",
+         "100: 2/2; 200: 1/2 short; 250: 2/2; 300: 2/3"},
+        {"100 cut; 200 db gone; 300 db replicas=1;", "200: 0/0 at least; 300: 0/1 short"},
+        {"100 cut; 200 db replicas=0;", "200: 0/0"},
+        /* A new leader repeats two counts, and both precede its pods. */
+        {"0 db replicas=0 repeated noted=500; 20 db replicas=2 noted=500; 50 db-0 new repeated noted=500;"
+         "80 db-1 new created=20 up repeated noted=500;",
+         "50: 1/2 at least; 80: 1/2"});
+}
+
 CASE(pods_that_another_controller_has_taken_are_not_down)
 {
     CHECK_ROWS(levels, {TWO "100 db-1 released;", "100: unknown"},
@@ -1159,6 +1194,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_handover_does_not_make_a_workload_short),
         TEST(a_pod_that_is_found_down_had_served_unless_it_handed_over),
+        TEST(a_pods_first_note_after_a_cut_tells_whether_it_had_served),
+        TEST(the_desired_count_before_a_workloads_first_note_needs_a_proof),
         TEST(pods_that_another_controller_has_taken_are_not_down),
         TEST(a_scale_in_a_gap_bounds_the_downtime),
         TEST(a_gap_or_a_fold_hides_a_member),

@@ -1348,12 +1348,8 @@ static void restore(struct history *history, int64_t lost_entries)
                    &(struct journal_entry){.kind = JOURNAL_EPOCH, .reason = "leader", .detail = detail});
 }
 
-/* A rollout, a takeover, and an update whose pod crashes. */
-static void crash_after_takeover(struct history *history, int64_t lost_entries)
+static void update_and_crash(struct history *history)
 {
-    serve_one_pod(history);
-    history_end(history, begin(history, "rollout", "helm", "db:2"), "completed", NULL);
-    restore(history, lost_entries);
     pass(history, 60);
     observe(history, "member", RUNS("a", "db:3", "") ",'gated':true", 2);
     observe(history, "member", RUNS("a", "db:3", ",'restarts':1,'exit':{'code':0,'finished_us':@0}"), 20);
@@ -1362,6 +1358,15 @@ static void crash_after_takeover(struct history *history, int64_t lost_entries)
         RUNS("a", "db:3", ",'restarts':2,'waiting':'CrashLoopBackOff','exit':{'code':1,'finished_us':@0}"),
         60);
     observe(history, "member", RUNS("a", "db:3", ",'restarts':3") READY, 0);
+}
+
+/* A rollout, a takeover, and an update whose pod crashes. */
+static void crash_after_takeover(struct history *history, int64_t lost_entries)
+{
+    serve_one_pod(history);
+    history_end(history, begin(history, "rollout", "helm", "db:2"), "completed", NULL);
+    restore(history, lost_entries);
+    update_and_crash(history);
 }
 
 static void a_change_before_lost_entries_is_not_first(void **state)
@@ -1375,6 +1380,42 @@ static void a_crash_of_the_leader_loses_no_entries(void **state)
 {
     crash_after_takeover(*state, 0);
     EXPECT(markdown(*state, whole_set), "**First:** helm deployed", "!lacks what");
+}
+
+/* A rollout, 300 s that retention removes from a second journal, and an update whose pod crashes. */
+static void crash_after_pruned_time(struct history *first, bool second_leads)
+{
+    struct history second = {.fixture = first->fixture};
+    CLEANUP_FREE char *path = xasprintf("%s/second.db", first->fixture.folder);
+    second.fixture.path = path;
+    second.fixture.options.path = path;
+    second.fixture.journal = NULL;
+    journal_fixture_open(&second.fixture);
+    serve_one_pod(first);
+    history_end(first, begin(first, "rollout", "helm", "db:2"), "completed", NULL);
+    if (second_leads)
+        lead(&second, 2);
+    pass(first, 300);
+    int64_t kept = journal_append(second.fixture.journal,
+                                  &(struct journal_entry){.kind = JOURNAL_NOTE, .action = "kept"});
+    update_and_crash(second_leads ? &second : first);
+    journal_fixture_stop(&second.fixture);
+    CLEANUP_FREE char *prune = xasprintf("UPDATE meta SET pruned_seq = %" PRId64, kept - 1);
+    journal_fixture_sql(path, prune);
+    journal_fixture_sql(path, "DELETE FROM entry WHERE seq <= (SELECT pruned_seq FROM meta)");
+    open_for_reading(first, path);
+}
+
+static void a_change_before_a_leaders_pruned_time_is_not_first(void **state)
+{
+    crash_after_pruned_time(*state, true);
+    EXPECT(markdown(*state, whole_set), "**First:**", "!**First:** helm deployed", "Retention removed");
+}
+
+static void a_standbys_pruned_time_hides_nothing(void **state)
+{
+    crash_after_pruned_time(*state, false);
+    EXPECT(markdown(*state, whole_set), "**First:** helm deployed", "!Retention removed");
 }
 
 static void a_problem_over_lost_entries_denies_no_outage(void **state)
@@ -2260,6 +2301,8 @@ int main(void)
         TEST(a_missing_object_is_an_incident_and_other_warnings_are_details),
         TEST(a_change_before_lost_entries_is_not_first),
         TEST(a_crash_of_the_leader_loses_no_entries),
+        TEST(a_change_before_a_leaders_pruned_time_is_not_first),
+        TEST(a_standbys_pruned_time_hides_nothing),
         TEST(a_problem_over_lost_entries_denies_no_outage),
         TEST(a_healthy_set_was_ready_throughout),
         TEST(the_probe_that_killed_a_container_is_named),

@@ -20,7 +20,8 @@ static const struct noted_state *find_unconfirmed(const struct noted_state *firs
 {
     const struct noted_state *last = NULL;
     for (const struct noted_state *note = first; note < end; note++) {
-        if (note->noted_us >= gap->until_us && note->noted_us <= takeover->noted_us + LIST_NOTES_US)
+        if (note->noted_us >= gap->until_us && note->noted_us <= takeover->noted_us + LIST_NOTES_US &&
+            note->created_us <= takeover->noted_us)
             return NULL;
         if (note->noted_us < gap->until_us && (!last || note->noted_us >= last->noted_us))
             last = note;
@@ -56,6 +57,9 @@ static void find_ends(const struct member_notes *noted, const struct gap *gap, s
             takeover = find_takeover(first, end, gap);
             continue;
         }
+        /* After a cut, the workload's first note can be its deletion, which says nothing about its pods. */
+        if (takeover && gap->is_pruned && state_is_deleted(takeover))
+            continue;
         if (!takeover || !is_same_workload(first, takeover) || desires(takeover, first->pod))
             continue;
         const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);

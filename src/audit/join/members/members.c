@@ -204,7 +204,8 @@ static void mark_deleters(struct members *members)
 void members_add_gap(void *context, const struct gap *gap)
 {
     struct members *members = context;
-    APPEND(members->gaps, members->gap_count, *gap);
+    if (!gap->is_of_standby)
+        APPEND(members->gaps, members->gap_count, *gap);
 }
 
 bool members_may_lack_change(const struct members *members, const char *owner, int64_t since_us,
@@ -223,14 +224,16 @@ static int compare_gaps(const void *a, const void *b)
 }
 
 /* From when all members are known. If retention has removed the first notes, that is the newest state that a
- * later note repeats. */
-static int64_t find_recorded_us(const struct workload *workload)
+ * later note repeats, or the cut if a member has changed since. */
+static int64_t find_recorded_us(const struct members *members, const struct workload *workload)
 {
     const struct noted_state *own = workload->own.items;
     int64_t recorded_us = own->is_found && !own->is_repeated ? own->noted_us : own->since_us;
-    for (size_t i = 0; i < workload->member_count; i++)
-        if (workload->members[i].items->is_repeated)
-            recorded_us = MAX(recorded_us, workload->members[i].items->since_us);
+    for (size_t i = 0; i < workload->member_count; i++) {
+        const struct noted_state *first = workload->members[i].items;
+        recorded_us = MAX(recorded_us,
+                          first->is_repeated ? first->since_us : members_cut_known_us(members, own, first));
+    }
     return recorded_us;
 }
 
@@ -248,11 +251,12 @@ static void take_found_outage(const struct members *members, const struct notes 
         return;
     }
     outage->has_members = members_cover(members, outage);
+    members_take_cut_outage(&workload->members[member - workload->members], outage);
     const struct noted_state *first = member->items;
     /* Under OnDelete, an updated pod that has never been Ready can be a standby. */
     bool may_be_standby =
         workload->own.items->is_on_delete && outage->down_us <= first->created_us + US_PER_S;
-    bool was_found_down = !first->is_ready && state_has_older_pod(first);
+    bool was_found_down = !first->is_ready && state_has_older_pod(first) && !first->cut_us;
     bool was_under_way = outage->down_us <= first->since_us + SLACK_US && outage->up_us >= first->since_us;
     if (was_found_down && was_under_way && !may_be_standby)
         workload->members[member - workload->members].found_outage = outage;
@@ -284,7 +288,7 @@ static void count_ready(struct members *members, struct notes *notes)
     SORT(members->gaps, members->gap_count, compare_gaps);
     for (size_t i = 0; i < members->workload_count; i++)
         if (members->workloads[i].own.items)
-            members->workloads[i].recorded_us = find_recorded_us(&members->workloads[i]);
+            members->workloads[i].recorded_us = find_recorded_us(members, &members->workloads[i]);
     for (size_t i = 0; i < notes->outage_count; i++)
         take_found_outage(members, notes, &notes->outages[i]);
     for (size_t i = 0; i < members->workload_count; i++) {
@@ -309,12 +313,24 @@ static int64_t find_known_us(const struct members *members, const struct audit *
     return known_us;
 }
 
+static void mark_cuts(struct members *members)
+{
+    struct noted_state *all = members->noted.states;
+    for (size_t first = 0, end = 0; first < members->noted.state_count; first = end) {
+        while (end < members->noted.state_count && compare_members(&all[first], &all[end]) == 0)
+            end++;
+        members_mark_cuts(members, &all[first], end - first);
+    }
+}
+
 void members_finish(struct members *members, const struct audit *audit, int64_t until_us, struct notes *notes)
 {
     const int64_t known_us[] = {find_known_us(members, audit, "NeoSet"),
                                 find_known_us(members, audit, "StatefulSet")};
     SORT(members->noted.states, members->noted.state_count, by_member_then_journal);
-    if (members_end_lost_pods(members))
+    mark_cuts(members);
+    bool has_added = members_end_lost_pods(members);
+    if (members_add_cut_counts(members, notes) || has_added)
         SORT(members->noted.states, members->noted.state_count, by_member_then_journal);
     struct noted_state *all = members->noted.states;
     struct workload *workload = NULL;

@@ -107,6 +107,18 @@ void members_correct_times(struct noted_state *notes, size_t count);
 /* When the first of these notes began, which a list found. If no timestamp tells it from the state before,
  * that one counts until the finding, as it does within a journal. */
 int64_t members_date_found(const struct noted_state *before, const struct noted_state *notes, size_t count);
+/* notes are one member's or workload's, by journal. Sets their cut_us. */
+void members_mark_cuts(const struct members *members, struct noted_state *notes, size_t count);
+/* Appends the count that a workload desired from the cut to its first note, if an outage has it. Returns
+ * whether it appended any. */
+bool members_add_cut_counts(struct members *members, const struct notes *notes);
+/* From when a member is known whose earlier notes retention may have removed, or else 0. own and first are
+ * the first states of the workload and of the member. */
+int64_t members_cut_known_us(const struct members *members, const struct noted_state *own,
+                             const struct noted_state *first);
+void members_take_cut_outage(struct noted_states *member, const struct pod_outage *outage);
+/* Since when the member had served in the state that retention removed before this one, or 0. */
+int64_t members_served_since_us(const struct noted_state *state);
 void members_find_changes(const struct workload *workload, struct noted_states *member);
 void members_count_ready(const struct members *members, struct workload *workload);
 void members_rate_levels(struct workload *workload);
@@ -176,7 +188,8 @@ static inline const struct noted_state *state_next(const struct noted_state *sta
 static inline bool state_has_older_pod(const struct noted_state *state)
 {
     return state->previous ? state->previous->is_released
-                           : state->is_found || state->is_repeated || state->is_ready;
+                           : state->is_found || state->is_repeated || state->is_ready ||
+                                 state->created_us < state->cut_us;
 }
 
 /* Of the first container. */

@@ -6,17 +6,18 @@
 int64_t periods_hidden_since_us(const struct members *members, const struct noted_state *found)
 {
     const struct noted_state *before = found->previous;
+    int64_t found_us = found->cut_us ?: found->noted_us;
     size_t low = 0;
     for (size_t high = members->gap_count; low < high;) {
         size_t middle = low + (high - low) / 2;
-        if (members->gaps[middle].since_us <= found->noted_us)
+        if (members->gaps[middle].since_us <= found_us)
             low = middle + 1;
         else
             high = middle;
     }
     int64_t since_us = 0;
     while (low > 0 && (since_us ?: INT64_MAX) > before->since_us &&
-           (members->gaps[low - 1].until_us ?: INT64_MAX) >= (since_us ?: found->noted_us - LIST_NOTES_US))
+           (members->gaps[low - 1].until_us ?: INT64_MAX) >= (since_us ?: found_us - LIST_NOTES_US))
         since_us = members->gaps[--low].since_us - UNCOMMITTED_NOTES_US;
     return before->folding_us ? before->since_us : MAX(since_us, before->since_us);
 }
@@ -77,6 +78,9 @@ static void add_state(struct periods *periods, const struct members *members, co
             add_period(periods,
                        (struct period){hidden_us, before, .serves = before->is_ready, .is_hidden = true});
     }
+    int64_t served_us = members_served_since_us(state);
+    if (served_us)
+        add_period(periods, (struct period){MIN(served_us, since_us), state, .serves = true});
     add_period(periods, (struct period){since_us, state, .serves = state->is_ready});
     if (may_hide_flaps(state))
         add_period(periods,
@@ -104,6 +108,8 @@ static void explain(struct member_down *down)
     /* Without a readiness gate, a pod gets its new revision while it still serves. */
     while (left && left->previous && awaits_restart(left, first))
         left = left->previous;
+    if (!first->previous && first->is_terminating && members_served_since_us(first))
+        left = first;
     down->left = left;
     bool is_changed = left && (left != first->previous || !state_runs_same(left, first));
     down->is_asked |= state_is_deleted(first) || first->is_gated || is_changed;
@@ -172,10 +178,14 @@ void periods_add_member(struct periods *all, const struct members *members, stru
 {
     struct noted_states *member = &workload->members[index];
     struct periods periods = {0};
-    /* A member that began in a gap and was found down can have served in between. */
     const struct noted_state *found = member->items;
-    if (member->found_outage && found->created_us > workload->recorded_us &&
-        found->created_us < periods_readiness_since_us(found) - SLACK_US)
+    const struct pod_outage *outage = member->found_outage;
+    if (outage && found->cut_us)
+        add_period(&periods,
+                   (struct period){outage->down_us, found, .is_hidden = outage->bound & BOUND_AT_MOST});
+    /* A member that began in a gap and was found down can have served in between. */
+    else if (outage && found->created_us > workload->recorded_us &&
+             found->created_us < periods_readiness_since_us(found) - SLACK_US)
         add_period(&periods, (struct period){found->created_us, found, .serves = true, .is_hidden = true});
     for (size_t i = 0; i < member->count; i++)
         add_state(&periods, members, &member->items[i]);

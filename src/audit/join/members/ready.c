@@ -63,7 +63,12 @@ static int count_first_served(const struct workload *workload)
                 has_waited(state) && workload->recorded_us - state->ready_us < STANDBY_HANDOVER_US;
             serving += !has_just_risen || member->past_count > 0 ? 1 : 0;
         }
+        if (!state && members_served_since_us(member->items))
+            serving++;
         if (!member->found_outage || member->down_count == 0 || (state && state->is_ready))
+            continue;
+        /* After a cut, only its return tells that the pod did not become a standby. */
+        if (member->items->cut_us && (member->found_outage->is_open || member->found_outage->is_removed))
             continue;
         stopped++;
         for (size_t k = 0; !member->downs->is_asked && k < workload->member_count; k++)
@@ -159,6 +164,8 @@ static void add_level(struct sweep *sweep, int64_t since_us, int64_t until_us)
     bool may_be_better = (ready == 0 && most > 0) || (level.is_below && most >= desired);
     if (since_us < workload->recorded_us || may_be_worse)
         level.bound |= BOUND_AT_LEAST;
+    if (own->cut_us && !own->uid) /* how many pods it had desired is no longer known */
+        level.bound |= BOUND_AT_LEAST;
     if (may_be_better)
         level.bound |= BOUND_AT_MOST;
     if (spec->is_hidden)
@@ -185,8 +192,12 @@ static void add_own_periods(struct periods *periods, const struct members *membe
                             const struct workload *workload)
 {
     for (const struct noted_state *own = workload->own.items; own; own = state_next(own)) {
-        struct period period = {MAX(own->since_us, workload->recorded_us), own,
-                                .member = workload->member_count};
+        struct period period = {own->since_us, own, .member = workload->member_count};
+        if (own->previous && own->since_us < workload->recorded_us)
+            APPEND(periods->items, periods->count, period);
+        if (!own->is_open && own->until_us <= workload->recorded_us)
+            continue;
+        period.since_us = MAX(own->since_us, workload->recorded_us);
         APPEND(periods->items, periods->count, period);
         if (own->is_open || !own[1].is_found || own[1].desired == own->desired)
             continue;

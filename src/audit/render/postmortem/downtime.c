@@ -78,7 +78,7 @@ static int64_t installed_us(const struct review *review, const struct workload_t
 static bool lacks_a_leaders_entries(const struct review *review, const char *owner)
 {
     for (const struct gap *gap = review->gaps; gap < review->gaps + review->gap_count; gap++)
-        if (!gap->is_pruned && !gap->is_unwatched && gap_concerns(gap, owner))
+        if ((!gap->is_pruned || gap->hides_changes_us) && !gap->is_unwatched && gap_concerns(gap, owner))
             return true;
     return false;
 }
@@ -98,6 +98,10 @@ static struct downtime sum_times(struct review *review, const struct workload_ti
             continue;
         }
         downtime_add_outage(&sum, &times[i].outage, &review->arena);
+        /* Retention can leave the end of an outage without the states that count it. */
+        if (times[i].outage.has_members && levels->count > 0 &&
+            MAX(times[i].time.since_us, range.since_us) < levels->items->since_us - SLACK_US)
+            sum.bound |= BOUND_AT_LEAST;
         of_rows |= times[i].outage.bound;
         if (times[i].time.since_us > until_us) {
             downtime_add_time(&sum, levels, since_us, until_us);

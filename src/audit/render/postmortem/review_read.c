@@ -346,6 +346,8 @@ static void keep_gap(void *context, const struct gap *gap)
     struct review *review = context;
     if (gap->is_stop) /* the restarts and the caveats have those */
         return;
+    if (gap->is_of_standby)
+        return;
     CLEANUP_FREE char *text = gap_text(review->audit, gap);
     size_t count = review->gap_count;
     APPEND(review->gap_texts, count, arena_copy_text(&review->arena, text));
