@@ -109,6 +109,14 @@ static void check_denial(struct check *check)
     }
 }
 
+static bool was_lost(const struct day *day, int64_t at_us)
+{
+    for (size_t i = 0; i < day->pruned_count; i++)
+        if (period_has(day->pruned[i], at_us))
+            return true;
+    return period_has(day->lost, at_us);
+}
+
 /* The release that a journal has last is not the last before an incident, if a later one was lost with it. */
 static void check_blame(struct check *check, const cJSON *incident)
 {
@@ -118,10 +126,28 @@ static void check_blame(struct check *check, const cJSON *incident)
     struct period between = period_widen(row_period(day, incident, "changed", "begun"), -EDGE_US);
     for (const struct deployment *each = day->deployments; each < day->deployments + day->deployment_count;
          each++)
-        if (period_has(day->lost, each->at_us) && period_has(between, each->at_us))
+        if (was_lost(day, each->at_us) && period_has(between, each->at_us))
             check_fail(check,
                        "blame: the incident of %s follows the lost release %s, but names an earlier change",
                        day_clock(between.until_us).text, each->image);
+}
+
+/* `whole` is an incident of the same day without pruning. If its change is left, that is still named. */
+static void check_kept_blame(struct check *check, const cJSON *whole)
+{
+    const struct day *day = check->day;
+    if (!json_str(whole, "changed"))
+        return;
+    struct period between = row_period(day, whole, "changed", "begun");
+    for (size_t i = 0; i < day->pruned_count; i++)
+        if (period_overlaps(day->pruned[i], period_widen(between, EDGE_US)))
+            return;
+    const cJSON *row = NULL;
+    cJSON_ArrayForEach (row, check->reports->incidents)
+        if (llabs(row_period(day, row, "changed", "begun").since_us - between.since_us) < EDGE_US)
+            return;
+    check_fail(check, "blame: the incident of %s no longer names the change of %s",
+               day_clock(between.until_us).text, day_clock(between.since_us).text);
 }
 
 void check_claims(struct check *check)
@@ -131,6 +157,9 @@ void check_claims(struct check *check)
     const cJSON *incident = NULL;
     cJSON_ArrayForEach (incident, check->reports->incidents)
         check_blame(check, incident);
+    const cJSON *unpruned = check->reports->unpruned ? check->reports->unpruned->incidents : NULL;
+    cJSON_ArrayForEach (incident, unpruned)
+        check_kept_blame(check, incident);
     check_causes(check);
     check_denial(check);
 }

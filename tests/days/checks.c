@@ -29,6 +29,8 @@ bool check_is_fully_recorded(const struct check *check, struct period period)
         if (json_int64_or(row, "folded", 0) > 0 &&
             period_overlaps(row_period(day, row, "begun", "ended"), period))
             return false;
+    if (pruning_hides_counts(day, period))
+        return false;
     /* A reader cannot know how long a killed recorder outlived its last sign of life, or its last fold. */
     period.until_us += MEMBER_FOLD_S * US_PER_S;
     return recorders_saw(day, period);

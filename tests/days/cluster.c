@@ -136,6 +136,7 @@ void cluster_create_workload(struct day *day, int replicas)
 {
     const struct settings *settings = &day->settings;
     day_log(day, "create with %d of %s", replicas, day->image);
+    pruning_take_edit(day, false);
     create(workloads(day),
            TEXT("{apiVersion: %s, metadata: {name: db}, spec: {replicas: %d, serviceName: db,"
                 " podManagementPolicy: %s, updateStrategy: {type: %s}, selector: {matchLabels: {app: db}},"
@@ -148,6 +149,7 @@ void cluster_create_workload(struct day *day, int replicas)
 void cluster_delete_workload(struct day *day, const char *propagation)
 {
     day_log(day, "delete the workload (%s)", propagation);
+    pruning_take_edit(day, true);
     const char *path = TEXT("%s/db", workloads(day));
     request("DELETE", path, KUBE_JSON,
             TEXT("{apiVersion: v1, kind: DeleteOptions, propagationPolicy: %s}", propagation));
@@ -163,6 +165,7 @@ static void change_spec(const struct day *day, const char *spec)
 void cluster_scale(struct day *day, int replicas)
 {
     day_log(day, "scale to %d", replicas);
+    pruning_take_edit(day, false);
     change_spec(day, TEXT("replicas: %d", replicas));
 }
 

@@ -47,6 +47,7 @@ void day_wait(struct day *day, int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         recorders_run_second(day);
+        pruning_run_second(day);
         cluster_run_second(day);
     }
 }
@@ -67,6 +68,7 @@ void day_end(struct day *day)
     recorders_start_in(day, 0);
     day_wait(day, 120);
     recorders_stop(day);
+    pruning_end(day);
     day->time.until_us = cluster_now_us(day);
 }
 
@@ -84,6 +86,8 @@ void day_free(struct day *day)
         free(day->journals[i]);
     free(day->programs);
     free(day->gaps);
+    free(day->terms);
+    free(day->pruned);
     free(day->episodes);
     free(day->failures);
     free(day->truth.levels);

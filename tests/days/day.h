@@ -41,6 +41,21 @@ struct failure {
     struct period evidence; /* a recorder that led all this time must know that */
 };
 
+/* The removal of a journal's older part. */
+struct pruning {
+    /* By its role at the cut, or by its number. */
+    enum pruned_journal { PRUNED_LEADER, PRUNED_STANDBY, PRUNED_FIRST, PRUNED_SECOND } which;
+    int64_t cut_us, removal_us; /* the entries before the one go at the other; both can be delayed */
+    bool is_for_size;           /* or else for their age */
+    int recorder;
+    int64_t seq; /* of the checkpoint at the cut; 0 until then */
+    /* Of the first scale or creation after the cut, or 0 if the removal came first. INT64_MAX after a
+     * deletion. */
+    int64_t edit_us;
+    bool was_leading, was_deleted; /* the recorder and the workload, at the cut */
+    bool is_done;
+};
+
 struct day {
     unsigned seed;
     uint64_t draws;
@@ -91,6 +106,18 @@ struct day {
     struct period lost;              /* from that backup to the restore */
     struct period *gaps; /* without a leader, or lost with its journal; the first is the time before any */
     size_t gap_count;
+    struct term {
+        int recorder;
+        int64_t since_us;
+    } * terms; /* one follows each gap */
+    size_t term_count;
+
+    /* pruning.c */
+    struct pruning prunings[RECORDERS_MAX];
+    size_t pruning_count;
+    bool is_deleted;       /* the workload */
+    struct period *pruned; /* the times whose leader's entries were removed; known when the day is over */
+    size_t pruned_count;
 };
 
 /* day.c. The caller may change the settings before it plays the day. */
@@ -156,4 +183,16 @@ void recorders_run_second(struct day *day);
 /* Kills the only recorder, which starts again after that time. */
 void recorders_kill_for(struct day *day, int seconds);
 void recorders_stop(struct day *day);
+bool recorders_leads(const struct day *day, int index);
+/* A recorder led, and its entries are still there. */
 bool recorders_saw(const struct day *day, struct period period);
+
+/* pruning.c */
+/* Before the day is played. The twin is the same day without pruning, which is over. */
+void pruning_plan(struct day *day, struct day *twin, enum pruned_journal which);
+void pruning_run_second(struct day *day);
+/* The workload is being scaled, deleted or created. */
+void pruning_take_edit(struct day *day, bool is_deletion);
+/* Whether retention may have removed the note of the desired count for this time, or the start of a fold. */
+bool pruning_hides_counts(const struct day *day, struct period period);
+void pruning_end(struct day *day);

@@ -113,7 +113,7 @@ void recorders_kill_for(struct day *day, int seconds)
     day->start_us[0] = cluster_now_us(day) + seconds * US_PER_S;
 }
 
-static bool leads(const struct day *day, int index)
+bool recorders_leads(const struct day *day, int index)
 {
     return day->programs[index].manager && manager_may_reconcile(day->programs[index].manager);
 }
@@ -125,12 +125,13 @@ void recorders_run_second(struct day *day)
         struct period *gap = &day->gaps[day->gap_count - 1];
         if (!day->programs[i].manager && now_us >= day->start_us[i]) {
             start_recorder(day, i);
-        } else if (leads(day, i) && gap->until_us == INT64_MAX) {
+        } else if (recorders_leads(day, i) && gap->until_us == INT64_MAX) {
             day_log(day, "recorder %d leads", i);
             gap->until_us = now_us + US_PER_S;
-        } else if (leads(day, i) && needs_backup(day)) {
+            APPEND(day->terms, day->term_count, (struct term){i, now_us});
+        } else if (recorders_leads(day, i) && needs_backup(day)) {
             back_up(day, i);
-        } else if (leads(day, i) && day->disrupt_us && now_us >= day->disrupt_us) {
+        } else if (recorders_leads(day, i) && day->disrupt_us && now_us >= day->disrupt_us) {
             disrupt(day, i);
         }
     }
@@ -139,7 +140,7 @@ void recorders_run_second(struct day *day)
 /* The leader stops last, so that no standby takes over. */
 void recorders_stop(struct day *day)
 {
-    int leader = leads(day, 0) ? 0 : 1;
+    int leader = recorders_leads(day, 0) ? 0 : 1;
     if (day->settings.recorders > 1)
         stop_recorder(day, 1 - leader);
     stop_recorder(day, leader);
@@ -149,6 +150,9 @@ bool recorders_saw(const struct day *day, struct period period)
 {
     for (size_t i = 0; i < day->gap_count; i++)
         if (period_overlaps(day->gaps[i], period))
+            return false;
+    for (size_t i = 0; i < day->pruned_count; i++)
+        if (period_overlaps(day->pruned[i], period))
             return false;
     return true;
 }

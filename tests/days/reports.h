@@ -11,6 +11,7 @@ struct reports {
     char *page;      /* the postmortem, in Markdown */
     /* The same without the estimates of a reconstruction, which the page omits; NULL if the day has none. */
     struct reports *recorded;
+    const struct reports *unpruned; /* of the same day with all its entries, or NULL */
 };
 
 /* Writes the postmortem and its CSV files next to the day's journals. */

@@ -75,25 +75,106 @@ static void the_history_of_each_day_is_true(void **state)
     assert_int_equal(right, count);
 }
 
+/* Returns the number of faults. */
+static int play_day_with_lost_entries(unsigned seed, bool keeps_right_day)
+{
+    struct day *day = day_draw(seed);
+    day->settings.is_disrupted = true;
+    day->settings.recorders = RECORDERS_MAX;
+    day->settings.journal = seed % 3 == 0 ? JOURNAL_LOST : JOURNAL_RESTORED;
+    day_play(day);
+    struct reports reports = reports_read(day);
+    int faults = check_day(day, &reports, stdout);
+    if (getenv("KEEP") && (faults > 0 || keeps_right_day))
+        keep(day, getenv("KEEP"));
+    reports_done(&reports);
+    day_free(day);
+    return faults;
+}
+
 static void a_day_with_a_restored_or_lost_journal_is_true(void **state)
 {
     (void)state;
     unsigned first = number_from("SEED", 1), count = number_from("DAYS", 12), right = 0;
-    for (unsigned seed = first; seed < first + count; seed++) {
-        struct day *day = day_draw(seed);
-        day->settings.is_disrupted = true;
-        day->settings.recorders = RECORDERS_MAX;
-        day->settings.journal = seed % 3 == 0 ? JOURNAL_LOST : JOURNAL_RESTORED;
-        day_play(day);
-        struct reports reports = reports_read(day);
-        bool is_right = check_day(day, &reports, stdout) == 0;
-        right += is_right;
-        if (getenv("KEEP") && (!is_right || count == 1))
-            keep(day, getenv("KEEP"));
-        reports_done(&reports);
-        day_free(day);
-    }
+    for (unsigned seed = first; seed < first + count; seed++)
+        right += play_day_with_lost_entries(seed, count == 1) == 0;
     assert_int_equal(right, count);
+}
+
+static void days_with_a_lost_journal_that_were_once_wrong_are_right(void **state)
+{
+    (void)state;
+    static const unsigned seeds[] = {
+        57,  /* the next leader finds a start with standbys, which never ends */
+        84,  /* the lost leader scales to 0, and the next one soon scales up */
+        183, /* the next leader repeats a count of 0 that is older than its pods */
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(seeds); i++)
+        assert_int_equal(play_day_with_lost_entries(seeds[i], false), 0);
+}
+
+static struct day *draw_day_to_prune(unsigned seed)
+{
+    struct day *day = day_draw(seed);
+    day->settings.recorders = seed % 4 == 0 ? 1 : RECORDERS_MAX;
+    day->settings.is_disrupted |= day->settings.recorders > 1 && seed % 5 != 0;
+    return day;
+}
+
+/* Plays the day twice, and prunes it the second time. Returns the number of faults. */
+static int play_pruned_day(unsigned seed, bool keeps_right_day)
+{
+    struct day *twin = draw_day_to_prune(seed), *day = draw_day_to_prune(seed);
+    day_play(twin);
+    struct reports whole = reports_read(twin);
+    if (seed % 4 == 3) {
+        pruning_plan(day, twin, PRUNED_FIRST);
+        pruning_plan(day, twin, PRUNED_SECOND);
+    } else {
+        pruning_plan(day, twin, seed % 4 == 2 ? PRUNED_STANDBY : PRUNED_LEADER);
+    }
+    int64_t end_us = twin->time.until_us;
+    day_free(twin);
+    day_play(day);
+    struct reports reports = reports_read(day);
+    /* Retention's writes can shift the timing, and with it the rest of the day. */
+    reports.unpruned = llabs(day->time.until_us - end_us) < EDGE_US / 2 ? &whole : NULL;
+    int faults = check_day(day, &reports, stdout);
+    for (size_t i = 0; i < day->pruning_count; i++)
+        if (!day->prunings[i].is_done)
+            faults += printf("day %u: retention removed nothing\n", seed) > 0;
+    if (getenv("KEEP") && (faults > 0 || keeps_right_day))
+        keep(day, getenv("KEEP"));
+    reports_done(&reports);
+    reports_done(&whole);
+    day_free(day);
+    fflush(stdout);
+    return faults;
+}
+
+static void a_day_with_a_pruned_journal_is_true(void **state)
+{
+    (void)state;
+    unsigned first = number_from("SEED", 1), count = number_from("DAYS", 8), right = 0;
+    for (unsigned seed = first; seed < first + count; seed++)
+        right += play_pruned_day(seed, count == 1) == 0;
+    print_message("%u of %u pruned days are right (seeds %u to %u)\n", right, count, first,
+                  first + count - 1);
+    assert_int_equal(right, count);
+}
+
+static void pruned_days_that_were_once_wrong_are_right(void **state)
+{
+    (void)state;
+    static const unsigned seeds[] = {
+        35,  /* the end of an outage is left, and the workload's first note is a scale to 0 */
+        36,  /* the cut lies in a rollout, so each pod's first note is a change */
+        47,  /* the workload's first note after another journal's term is its deletion */
+        92,  /* a restarted recorder finds a pod whose notes are then removed */
+        381, /* pods are scaled away between another journal's term and the cut */
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(seeds); i++)
+        assert_int_equal(play_pruned_day(seeds[i], false), 0);
 }
 
 /* The recorder first starts when the day is over. */
@@ -456,20 +537,24 @@ static void a_recreation_leaves_standbys_desired(void **state)
 int main(void)
 {
     journal_fixture_use_memory();
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_false_report_is_detected),
-                                       cmocka_unit_test(a_failover_may_headline_only_over_a_shorter_outage),
-                                       cmocka_unit_test(an_exemption_covers_only_its_case),
-                                       cmocka_unit_test(a_false_claim_is_detected),
-                                       cmocka_unit_test(only_the_first_picture_is_read),
-                                       cmocka_unit_test(days_that_were_once_wrong_are_right),
-                                       cmocka_unit_test(a_recreation_leaves_standbys_desired),
-                                       cmocka_unit_test(reconstructions_that_were_once_wrong_are_right),
-                                       cmocka_unit_test(a_false_reconstruction_is_detected),
-                                       cmocka_unit_test(a_false_window_is_detected),
-                                       cmocka_unit_test(false_evidence_is_detected),
-                                       cmocka_unit_test(a_false_hold_or_recovery_is_detected),
-                                       cmocka_unit_test(each_reconstructed_day_keeps_its_bounds),
-                                       cmocka_unit_test(a_day_with_a_restored_or_lost_journal_is_true),
-                                       cmocka_unit_test(the_history_of_each_day_is_true)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_false_report_is_detected),
+        cmocka_unit_test(a_failover_may_headline_only_over_a_shorter_outage),
+        cmocka_unit_test(an_exemption_covers_only_its_case),
+        cmocka_unit_test(a_false_claim_is_detected),
+        cmocka_unit_test(only_the_first_picture_is_read),
+        cmocka_unit_test(days_that_were_once_wrong_are_right),
+        cmocka_unit_test(a_recreation_leaves_standbys_desired),
+        cmocka_unit_test(reconstructions_that_were_once_wrong_are_right),
+        cmocka_unit_test(a_false_reconstruction_is_detected),
+        cmocka_unit_test(a_false_window_is_detected),
+        cmocka_unit_test(false_evidence_is_detected),
+        cmocka_unit_test(a_false_hold_or_recovery_is_detected),
+        cmocka_unit_test(each_reconstructed_day_keeps_its_bounds),
+        cmocka_unit_test(a_day_with_a_restored_or_lost_journal_is_true),
+        cmocka_unit_test(days_with_a_lost_journal_that_were_once_wrong_are_right),
+        cmocka_unit_test(a_day_with_a_pruned_journal_is_true),
+        cmocka_unit_test(pruned_days_that_were_once_wrong_are_right),
+        cmocka_unit_test(the_history_of_each_day_is_true)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
