@@ -72,6 +72,8 @@ argocd_resume() { argocd_patch '{"spec": {"syncPolicy": {"automated": {"prune": 
 # The default of server-side diff, which suits a StatefulSet but not a NeoSet.
 argocd_ignore_mutations() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/compare-options=ServerSideDiff=true; }
 argocd_fetch() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/refresh=normal; }
+# Argo CD removes the annotation of argocd_fetch once it has compared.
+argocd_has_refreshed() { kubectl get application "$tool" -n argocd -o json | jq -e '.metadata.annotations["argocd.argoproj.io/refresh"] == null'; }
 argocd_status() { kubectl get application "$tool" -n argocd -o json | jq -e --arg commit "$(head_commit)" ".status | $1"; }
 # shellcheck disable=SC2016 # jq's variable
 argocd_has_fetched() { argocd_status '.sync.revision == $commit'; }
