@@ -114,12 +114,14 @@ static int read_end(const struct term *term, int64_t *ret_written_us, int64_t *r
                                         .through_seq = term->last_seq,
                                         .kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH) |
                                                  JOURNAL_KIND_BIT(JOURNAL_INTENT),
+                                        .limit = 1,
                                         .newest_first = true};
     if (term->journal->records_statefulsets)
         last.kinds |= JOURNAL_KIND_BIT(JOURNAL_BEGIN);
     *ret_written_us = *ret_noted_us = 0;
     int r = journal_read_entries(term->journal->reader, &last, take_time, ret_written_us, err);
     last.kinds |= JOURNAL_KIND_BIT(JOURNAL_NOTE);
+    last.limit = 0;
     return r < 0 ? r
                  : journal_read_entries(term->journal->reader, &last, take_leaders_time, ret_noted_us, err);
 }
