@@ -61,6 +61,14 @@ static __attribute__((format(printf, 3, 4))) void state(struct finding *finding,
 
 /* --- revisions ------------------------------------------------------------------------------------------ */
 
+/* A rollout that was under way at the recorder's first list is no found operation, as it is followed from
+ * there. */
+static bool precedes_recording(const struct action *action)
+{
+    return action->is_found ||
+           (action->is_rollout && action->time.since_us < action->operation.journal->recording_us);
+}
+
 static void add_revision(struct finding *finding, struct action action)
 {
     action.is_found = false; /* each row is, so none needs the remark */
@@ -69,7 +77,7 @@ static void add_revision(struct finding *finding, struct action action)
     state(finding,
           (struct statement){STATED_REVISION, action.time.namespace, action.time.owner,
                              .first_us = action.time.since_us},
-          "%s%s%s%s%s", number ?: "", change, action.is_undated ? ", at this time or later" : "",
+          "%s%s%s%s%s", number ?: "", change, action.lacks_start ? ", at this time or later" : "",
           action.cause ? ". Change cause: " : "", action.cause ?: "");
 }
 
@@ -247,7 +255,7 @@ struct statements statements_find(const struct incidents *incidents, const struc
     if (!incidents->notes.past.journal)
         return finding.found;
     for (size_t i = 0; i < incidents->action_count; i++)
-        if (incidents->actions[i].is_found)
+        if (precedes_recording(&incidents->actions[i]))
             add_revision(&finding, incidents->actions[i]);
     for (const struct workload *each = members->workloads;
          each < members->workloads + members->workload_count; each++)

@@ -47,7 +47,7 @@ start_recorder() { # NAMESPACE JOURNAL
 }
 stop_recorder() { kill "$recorder" && wait "$recorder"; }
 
-for namespace in blind broken locked empty; do kubectl create namespace $namespace >/dev/null; done
+for namespace in blind broken locked empty stuck; do kubectl create namespace $namespace >/dev/null; done
 start_recorder blind watching.db
 create blind db
 stop_recorder
@@ -105,6 +105,12 @@ kubectl delete sts/web --cascade=orphan >/dev/null
 kubectl create -f web.json >/dev/null
 kubectl rollout status sts/web --timeout=60s >/dev/null
 is 'dated undos after a resize' 0 "$(value "SELECT count(begun) FROM operations WHERE undo" --reconstruct)"
+
+create stuck db
+sleep 1
+kubectl set image -n stuck sts/db db=db:unready >/dev/null
+kubectl wait -n stuck sts/db --for 'jsonpath={.status.observedGeneration}=2' >/dev/null
+gives 0 'Revision 2: kubectl deployed .*db:unready' postmortem --reconstruct --for sts/db -n stuck -o markdown
 
 gives 3 'there is no StatefulSet typo in namespace default.*statefulsets -n default' postmortem --reconstruct --for sts/typo -n default
 gives 3 'there is no StatefulSet in namespace empty' postmortem --reconstruct -n empty
