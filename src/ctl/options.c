@@ -60,7 +60,8 @@ static const struct option_command commands[] = {
                       .help = "show a NeoSet, a GitLabCore, or a StatefulSet's volumes",
                       .more =
                           "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
-                          "fails or has no more pods to wait for, and with 3 if the template that it began "
+                          "fails or has no more pods to wait for, as at a partition or under OnDelete, and "
+                          "with 3 if the template that it began "
                           "with is rolled back, or the release has failed in an earlier NeoSet of its order. "
                           "It does not wait for volume expansion.\nWith "
                           "statefulset/NAME or sts/NAME, shows whether the PVCs have the "
@@ -92,7 +93,8 @@ static const struct option_command commands[] = {
          .more = "A revision has completed once all pods have run it and were available "
                  "together (status.provenRevisionNames). One that served on only some pods has "
                  "no completion recorded. After an adoption, the StatefulSet's last revision has the same "
-                 "template as the NeoSet's first.\nIn a pipe, the column IS takes the place of STATUS: "
+                 "template as the NeoSet's first. To see a template, run `kubectl get controllerrevision "
+                 "NAME -o yaml`.\nIn a pipe, the column IS takes the place of STATUS: "
                  "`stable` is the current revision, `target` the update revision, `was stable` "
                  "one that completed earlier, and `not seen stable` any other.",
          .arguments_min = 1,
