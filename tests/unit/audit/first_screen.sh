@@ -59,4 +59,9 @@ read_page neoset-releases-0.10.db -n n-landmine
 has '| 15:37:35 | db-1 | updated in place while down | 27.8s |'
 has '| 15:38:02 | db-1 | deleted while down | 30.3s |'
 
+# The colon after an image stays outside its code span.
+cp tests/golden/audit/statefulset.db "$scratch"
+read_page statefulset.db --for sts/db
+has "was rolled back to \`app:v3\`: "
+
 report

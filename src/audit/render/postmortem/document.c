@@ -28,9 +28,9 @@ static bool needs_code_span(const char *word)
            (colon && strchr(colon + 1, ':') && word[strspn(word, "0123456789:.,;()+-TZ")]);
 }
 
-static void add_markdown_word(struct buf *out, const char *word)
+static void add_markdown_word(struct buf *out, const char *word, bool is_code)
 {
-    size_t fence = needs_code_span(word);
+    size_t fence = is_code;
     for (const char *at = word; *at; at++)
         if (*at == '`')
             fence = MAX(fence, strspn(at, "`") + 1);
@@ -64,11 +64,10 @@ static void escape_markdown(struct buf *out, const char *text)
             buf_add_char(out, *text++);
         size_t length = strcspn(text, " |");
         /* Punctuation stays outside a code span, so that the word can be copied. */
-        size_t punctuation = length > 1 && strchr(".,;:", text[length - 1]) &&
-                             (text[length - 1] != ':' || !memchr(text, ':', length - 1)) &&
-                             strncasecmp(text, "www.", 4) != 0;
-        CLEANUP_FREE char *word = xstrndup(text, length - punctuation);
-        add_markdown_word(out, word);
+        size_t punctuation =
+            length > 1 && strchr(".,;:", text[length - 1]) && strncasecmp(text, "www.", 4) != 0;
+        CLEANUP_FREE char *whole = xstrndup(text, length), *word = xstrndup(text, length - punctuation);
+        add_markdown_word(out, word, needs_code_span(whole));
         buf_add(out, text + length - punctuation, punctuation);
         text += length;
         /* A bar would end a table cell even inside a code span. */
