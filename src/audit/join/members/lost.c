@@ -41,6 +41,17 @@ static const struct noted_state *find_takeover(const struct noted_state *first, 
     return takeover;
 }
 
+/* Then that leader compares the cluster with its own note, and notes the pod's end itself. */
+static bool leader_knew_pod(const struct noted_state *first, const struct noted_state *end,
+                            const struct gap *gap, const struct noted_state *takeover)
+{
+    const struct noted_state *last = NULL;
+    for (const struct noted_state *note = first; note < end; note++)
+        if (note->journal == takeover->journal && note->noted_us < gap->until_us)
+            last = note;
+    return last && last->uid;
+}
+
 static bool desires(const struct noted_state *own, const char *pod)
 {
     int64_t ordinal = member_ordinal(pod);
@@ -63,7 +74,7 @@ static void find_ends(const struct member_notes *noted, const struct gap *gap, s
         if (!takeover || !is_same_workload(first, takeover) || desires(takeover, first->pod))
             continue;
         const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);
-        if (last && last->uid)
+        if (last && last->uid && !leader_knew_pod(first, end, gap, takeover))
             APPEND(ends->items, ends->count,
                    (struct noted_state){last->namespace, last->owner, last->pod,
                                         .since_us = takeover->noted_us, .is_found = true,
