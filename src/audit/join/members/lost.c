@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Ends the pods that were scaled away under a leader whose entries were not read. The next leader notes each
- * desired pod when it takes over, but not one that its own journal never had. So that pod would seem to serve
- * for ever. */
+ * Ends the pods that went away under a leader whose entries were not read. The next leader notes each pod
+ * that exists when it takes over, but not the absence of one that its own journal never had. So that pod
+ * would seem to go on serving. */
 #include "audit/join/members/members.h"
 
 #include "audit/times.h"
@@ -12,15 +12,16 @@ static bool is_same_workload(const struct noted_state *a, const struct noted_sta
     return str_equal(a->owner, b->owner) && str_equal(a->namespace, b->namespace);
 }
 
-/* The member's notes are from first to end. Returns its last one before the gap, or NULL if it was noted
- * again at the takeover. */
+/* The member's notes are from first to end. Returns its last one before the gap, or NULL if a later
+ * one tells what it was at the takeover. */
 static const struct noted_state *find_unconfirmed(const struct noted_state *first,
                                                   const struct noted_state *end, const struct gap *gap,
                                                   const struct noted_state *takeover)
 {
     const struct noted_state *last = NULL;
     for (const struct noted_state *note = first; note < end; note++) {
-        if (note->noted_us >= gap->until_us && note->noted_us <= takeover->noted_us + LIST_NOTES_US &&
+        bool is_listed = note->noted_us <= takeover->noted_us + LIST_NOTES_US;
+        if (note->noted_us >= gap->until_us && (is_listed || note->uid) &&
             note->created_us <= takeover->noted_us)
             return NULL;
         if (note->noted_us < gap->until_us && (!last || note->noted_us >= last->noted_us))
@@ -68,10 +69,10 @@ static void find_ends(const struct member_notes *noted, const struct gap *gap, s
             takeover = find_takeover(first, end, gap);
             continue;
         }
-        /* After a cut, the workload's first note can be its deletion, which says nothing about its pods. */
-        if (takeover && gap->is_pruned && state_is_deleted(takeover))
+        if (!takeover || !is_same_workload(first, takeover))
             continue;
-        if (!takeover || !is_same_workload(first, takeover) || desires(takeover, first->pod))
+        /* Nobody lists the pods at retention's cut, so only a lower count proves that one is gone. */
+        if (gap->is_pruned && (state_is_deleted(takeover) || desires(takeover, first->pod)))
             continue;
         const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);
         if (last && last->uid && !leader_knew_pod(first, end, gap, takeover))
