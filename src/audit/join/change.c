@@ -12,9 +12,8 @@ const char *phrase_kind(const struct whole_operation *operation)
     const char *recreation = json_str(operation->detail, HISTORY_RECREATION);
     if (recreation)
         return str_equal(recreation, "resize") ? "resize" : "adopt";
-    /* Up to 0.8, an adoption began with a scale that changed nothing. */
-    bool is_creation = str_equal(record->kind, "scale") && identity && str_ends_with(identity, "/1") &&
-                       (str_equal(record->come_from, "0") || str_equal(record->come_from, record->go_to));
+    /* Nobody has scaled the first generation. A leader that takes over starts from the pods that it finds. */
+    bool is_creation = str_equal(record->kind, "scale") && identity && str_ends_with(identity, "/1");
     return is_creation ? "create" : record->kind;
 }
 
