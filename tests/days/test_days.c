@@ -172,7 +172,10 @@ static void pruned_days_that_were_once_wrong_are_right(void **state)
         36,  /* the cut lies in a rollout, so each pod's first note is a change */
         47,  /* the workload's first note after another journal's term is its deletion */
         92,  /* a restarted recorder finds a pod whose notes are then removed */
+        193, /* an incident begins with the last note that a term has left */
+        283, /* only the part of the installation after a failover is left */
         381, /* pods are scaled away between another journal's term and the cut */
+        441, /* the same, and they fail to start after it */
     };
     for (size_t i = 0; i < ARRAY_SIZE(seeds); i++)
         assert_int_equal(play_pruned_day(seeds[i], false), 0);

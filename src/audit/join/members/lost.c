@@ -59,10 +59,28 @@ static bool desires(const struct noted_state *own, const char *pod)
     return ordinal >= own->start && ordinal - own->start < own->replicas;
 }
 
-static void find_ends(const struct member_notes *noted, const struct gap *gap, struct noted_states *ends)
+/* The member's first note after the cut, if that is of a new pod and no outage leads to it; else NULL. Had
+ * the older pod served since the cut, its end would have begun an outage. */
+static struct noted_state *find_start(struct noted_state *first, const struct noted_state *end,
+                                      const struct gap *cut, const struct notes *notes)
+{
+    while (first < end && first->journal != cut->journal)
+        first++;
+    if (first == end || !first->cut_us || first->created_us <= cut->until_us || first->folded_us)
+        return NULL;
+    for (const struct pod_outage *outage = notes->outages; outage < notes->outages + notes->outage_count;
+         outage++)
+        if (outage->up_us >= cut->until_us && outage->down_us <= first->noted_us &&
+            str_equal(outage->pod, first->pod) && str_equal(outage->namespace, first->namespace))
+            return NULL;
+    return first;
+}
+
+static void find_ends(struct member_notes *noted, const struct notes *notes, const struct gap *gap,
+                      struct noted_states *ends)
 {
     const struct noted_state *all_end = noted->states + noted->state_count, *takeover = NULL;
-    for (const struct noted_state *first = noted->states, *end = first; first < all_end; first = end) {
+    for (struct noted_state *first = noted->states, *end = first; first < all_end; first = end) {
         while (end < all_end && is_same_workload(first, end) && str_equal(first->pod, end->pod))
             end++;
         if (!*first->pod) { /* a workload's own notes precede its members' */
@@ -71,26 +89,31 @@ static void find_ends(const struct member_notes *noted, const struct gap *gap, s
         }
         if (!takeover || !is_same_workload(first, takeover))
             continue;
-        /* Nobody lists the pods at retention's cut, so only a lower count proves that one is gone. */
-        if (gap->is_pruned && (state_is_deleted(takeover) || desires(takeover, first->pod)))
+        /* Nobody lists the pods at retention's cut, so a missing note proves nothing there. */
+        struct noted_state *start = gap->is_pruned ? find_start(first, end, gap, notes) : NULL;
+        if (gap->is_pruned && (state_is_deleted(takeover) || (desires(takeover, first->pod) && !start)))
             continue;
         const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);
-        if (last && last->uid && !leader_knew_pod(first, end, gap, takeover))
-            APPEND(ends->items, ends->count,
-                   (struct noted_state){last->namespace, last->owner, last->pod,
-                                        .since_us = takeover->noted_us, .is_found = true,
-                                        .journal = takeover->journal, .seq = takeover->seq,
-                                        .noted_us = takeover->noted_us, .folded_down_us = NOT_KNOWN});
+        if (!last || !last->uid || leader_knew_pod(first, end, gap, takeover))
+            continue;
+        APPEND(ends->items, ends->count,
+               (struct noted_state){last->namespace, last->owner, last->pod, .since_us = takeover->noted_us,
+                                    .is_found = true, .journal = takeover->journal, .seq = takeover->seq,
+                                    .noted_us = takeover->noted_us, .folded_down_us = NOT_KNOWN});
+        if (start) { /* it now follows a known state */
+            start->cut_us = 0;
+            start->is_found = false;
+        }
     }
 }
 
-bool members_end_lost_pods(struct members *members)
+bool members_end_lost_pods(struct members *members, const struct notes *notes)
 {
     struct member_notes *noted = &members->noted;
     struct noted_states ends = {0};
     for (size_t i = 0; i < members->gap_count; i++)
         if (members->gaps[i].hides_changes_us && members->gaps[i].until_us)
-            find_ends(noted, &members->gaps[i], &ends);
+            find_ends(noted, notes, &members->gaps[i], &ends);
     for (size_t i = 0; i < ends.count; i++)
         APPEND(noted->states, noted->state_count, ends.items[i]);
     free(ends.items);

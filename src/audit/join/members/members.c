@@ -212,7 +212,7 @@ bool members_may_lack_change(const struct members *members, const char *owner, i
                              int64_t until_us)
 {
     for (const struct gap *gap = members->gaps; gap < members->gaps + members->gap_count; gap++)
-        if (gap->hides_changes_us && gap_concerns(gap, owner) && gap->hides_changes_us <= until_us &&
+        if (gap->hides_changes_us && gap_concerns(gap, owner) && gap->hides_changes_us < until_us &&
             since_us < (gap->until_us ?: INT64_MAX))
             return true;
     return false;
@@ -329,7 +329,7 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
                                 find_known_us(members, audit, "StatefulSet")};
     SORT(members->noted.states, members->noted.state_count, by_member_then_journal);
     mark_cuts(members);
-    bool has_added = members_end_lost_pods(members);
+    bool has_added = members_end_lost_pods(members, notes);
     if (members_add_cut_counts(members, notes) || has_added)
         SORT(members->noted.states, members->noted.state_count, by_member_then_journal);
     struct noted_state *all = members->noted.states;

@@ -95,7 +95,7 @@ void members_add_gap(void *context, const struct gap *gap);
 bool members_may_lack_change(const struct members *members, const char *owner, int64_t since_us,
                              int64_t until_us);
 /* A step of members_finish(). The notes must be sorted by member. Returns whether it appended any. */
-bool members_end_lost_pods(struct members *members);
+bool members_end_lost_pods(struct members *members, const struct notes *notes);
 /* Joins the notes of all journals, which were read up to until_us (0: to their ends), and links the outages
  * of `notes` with them. */
 void members_finish(struct members *members, const struct audit *audit, int64_t until_us,
