@@ -74,6 +74,14 @@ static bool is_action(const struct whole_operation *operation)
     return !str_equal(kind, "hooks") || operation->actor;
 }
 
+/* After a failover or an adoption, the rest of a creation starts from the pods that exist. */
+static bool begins_creation(const struct whole_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    return str_equal(phrase_kind(operation), "create") &&
+           (str_equal(record->come_from, "0") || str_equal(record->come_from, record->go_to));
+}
+
 void actions_add_operation(struct incidents *incidents, const struct whole_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
@@ -113,7 +121,7 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
                         .hold = operation->hold,
                         .changed_us = operation->changed_us,
                         .operation = operation->parts[0]});
-    action->is_creation = str_equal(phrase_kind(operation), "create") || str_equal(record->kind, "adopt") ||
+    action->is_creation = begins_creation(operation) || str_equal(record->kind, "adopt") ||
                           operation_is_installation(operation);
     action->is_partial = !operation->journal->is_neosetctl &&
                          (str_equal(record->object, "GitLabCore") || str_equal(record->kind, "hooks"));
