@@ -223,6 +223,7 @@ static void reconstructions_that_were_once_wrong_are_right(void **state)
 {
     (void)state;
     static const unsigned seeds[] = {
+        441,   /* one Event counts the failed probes of a successor's start, and of a later failure */
         50444, /* a failing pod is scaled away for less than a minute */
         50845, /* a muted pod is replaced, and its successor is scaled away */
         51028, /* a window begins at the failed probes of a pod that never served */

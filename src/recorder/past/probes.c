@@ -77,6 +77,14 @@ bool probes_had_succeeded(const struct past_pod *pod, const struct past_containe
            container->startup_period_us + (count + 2) * longest_interval_us(container);
 }
 
+bool probes_begin_in_start(const struct past_pod *pod, const struct past_container *container,
+                           const struct past_event *series)
+{
+    int64_t started_us = past_events_sum(&pod->events, PAST_STARTED, container->name).first_us;
+    int64_t first_probe_us = container->delay_us + container->startup_period_us + container->period_us;
+    return series->first_us - started_us <= first_probe_us + KUBE_TIME_TOLERANCE_US;
+}
+
 bool probes_end_in_ready(const struct past_pod *pod, const struct past_container *container,
                          const struct past_event *series)
 {

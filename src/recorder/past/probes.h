@@ -17,6 +17,9 @@ bool probes_are_scattered(const struct past_event *series, const struct past_con
 /* The probe had succeeded between the container's last start and the end of the series. */
 bool probes_had_succeeded(const struct past_pod *pod, const struct past_container *container,
                           const struct past_event *series, int64_t now_us);
+/* The series begins with one of the first probes after the container's first start. */
+bool probes_begin_in_start(const struct past_pod *pod, const struct past_container *container,
+                           const struct past_event *series);
 /* The pod's last transition to Ready follows the series at once, so the series had kept it unready. */
 bool probes_end_in_ready(const struct past_pod *pod, const struct past_container *container,
                          const struct past_event *series);

@@ -155,7 +155,9 @@ static void add_series(struct signs *signs, const struct past_member *member, co
      * sign. */
     if (!down.reason && probes_are_scattered(series, container))
         down.since_us = down.until_us;
-    add_sign(signs, down, series->count)->begins_ready = had_succeeded;
+    /* A series that began in a successor's start continues the outage of the pod before it. */
+    bool begins_in_replacement = pod > member->pods && probes_begin_in_start(pod, container, series);
+    add_sign(signs, down, series->count)->begins_ready = had_succeeded && !begins_in_replacement;
 }
 
 static void add_signs_of_pod(struct signs *signs, const struct past_member *member,
