@@ -59,23 +59,6 @@ static bool desires(const struct noted_state *own, const char *pod)
     return ordinal >= own->start && ordinal - own->start < own->replicas;
 }
 
-/* The member's first note after the cut, if that is of a new pod and no outage leads to it; else NULL. Had
- * the older pod served since the cut, its end would have begun an outage. */
-static struct noted_state *find_start(struct noted_state *first, const struct noted_state *end,
-                                      const struct gap *cut, const struct notes *notes)
-{
-    while (first < end && first->journal != cut->journal)
-        first++;
-    if (first == end || !first->cut_us || first->created_us <= cut->until_us || first->folded_us)
-        return NULL;
-    for (const struct pod_outage *outage = notes->outages; outage < notes->outages + notes->outage_count;
-         outage++)
-        if (outage->up_us >= cut->until_us && outage->down_us <= first->noted_us &&
-            str_equal(outage->pod, first->pod) && str_equal(outage->namespace, first->namespace))
-            return NULL;
-    return first;
-}
-
 static void find_ends(struct member_notes *noted, const struct notes *notes, const struct gap *gap,
                       struct noted_states *ends)
 {
@@ -90,7 +73,8 @@ static void find_ends(struct member_notes *noted, const struct notes *notes, con
         if (!takeover || !is_same_workload(first, takeover))
             continue;
         /* Nobody lists the pods at retention's cut, so a missing note proves nothing there. */
-        struct noted_state *start = gap->is_pruned ? find_start(first, end, gap, notes) : NULL;
+        struct noted_state *start =
+            gap->is_pruned ? members_find_start_after_cut(first, end, gap, notes) : NULL;
         if (gap->is_pruned && (state_is_deleted(takeover) || (desires(takeover, first->pod) && !start)))
             continue;
         const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);

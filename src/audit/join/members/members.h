@@ -109,6 +109,10 @@ void members_correct_times(struct noted_state *notes, size_t count);
 int64_t members_date_found(const struct noted_state *before, const struct noted_state *notes, size_t count);
 /* notes are one member's or workload's, by journal. Sets their cut_us. */
 void members_mark_cuts(const struct members *members, struct noted_state *notes, size_t count);
+/* The member's notes are from first to end. Returns its first one after the cut, if that is of a new pod and
+ * no outage leads to it; else NULL. */
+struct noted_state *members_find_start_after_cut(struct noted_state *first, const struct noted_state *end,
+                                                 const struct gap *cut, const struct notes *notes);
 /* Appends the count that a workload desired from the cut to its first note, if an outage has it. Returns
  * whether it appended any. */
 bool members_add_cut_counts(struct members *members, const struct notes *notes);

@@ -30,6 +30,22 @@ void members_mark_cuts(const struct members *members, struct noted_state *notes,
     }
 }
 
+/* Had the older pod served since the cut, its end would have begun an outage. */
+struct noted_state *members_find_start_after_cut(struct noted_state *first, const struct noted_state *end,
+                                                 const struct gap *cut, const struct notes *notes)
+{
+    while (first < end && first->journal != cut->journal)
+        first++;
+    if (first == end || !first->cut_us || first->created_us <= cut->until_us || first->folded_us)
+        return NULL;
+    for (const struct pod_outage *outage = notes->outages; outage < notes->outages + notes->outage_count;
+         outage++)
+        if (outage->up_us >= cut->until_us && outage->down_us <= first->noted_us &&
+            str_equal(outage->pod, first->pod) && str_equal(outage->namespace, first->namespace))
+            return NULL;
+    return first;
+}
+
 /* Returns 0 if no outage was noted between the cut and this note. */
 static int find_replicas_before(const struct noted_state *own, const struct notes *notes)
 {
