@@ -108,6 +108,7 @@ static void days_with_a_lost_journal_that_were_once_wrong_are_right(void **state
         57,  /* the next leader finds a start with standbys, which never ends */
         84,  /* the lost leader scales to 0, and the next one soon scales up */
         183, /* the next leader repeats a count of 0 that is older than its pods */
+        261, /* the lost leader alone saw a member's first pod */
         334, /* a desired pod does not exist at the takeover, and the next leader never had it */
     };
     for (size_t i = 0; i < ARRAY_SIZE(seeds); i++)

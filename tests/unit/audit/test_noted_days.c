@@ -209,8 +209,13 @@ CASE(a_member_that_began_in_a_gap_can_have_served)
 #define ADDED_IN_GAP(created)                                                                                \
     ONE "50 db replicas=2; 60 gap until=300; 250 db-1 new created=" #created                                 \
         " down found noted=300; 250 row pod=db-1 noted=300;"
-    CHECK_ROWS(levels, {ADDED_IN_GAP(100), "50: 1/2; 100: 2/2 at least; 250: 1/2"},
-               {ADDED_IN_GAP(249), "50: 1/2"});
+    CHECK_ROWS(levels, {ADDED_IN_GAP(100), "50: 1/2 at most; 100: 2/2 at least; 250: 1/2"},
+               {ADDED_IN_GAP(249), "50: 1/2 at most; 250: 1/2"},
+               /* Only the gap can hide an earlier pod, and only while it is desired. */
+               {ONE "20 db replicas=2; 100 gap until=300; 250 db-1 new up found noted=300;",
+                "20: 1/2; 90: 1/2 at most; 250: 2/2"},
+               {ONE "100 gap until=300; 200 db replicas=2 found noted=300; 250 db-1 new up found noted=300;",
+                "90: 1/1 at least; 200: 1/2 at most; 250: 2/2"});
 }
 
 CASE(a_member_can_be_older_than_the_record)

@@ -6,7 +6,7 @@
 int64_t periods_hidden_since_us(const struct members *members, const struct noted_state *found)
 {
     const struct noted_state *before = found->previous;
-    int64_t found_us = found->cut_us ?: found->noted_us;
+    int64_t found_us = found->cut_us ?: found->noted_us, earliest_us = before ? before->since_us : 0;
     size_t low = 0;
     for (size_t high = members->gap_count; low < high;) {
         size_t middle = low + (high - low) / 2;
@@ -16,10 +16,10 @@ int64_t periods_hidden_since_us(const struct members *members, const struct note
             high = middle;
     }
     int64_t since_us = 0;
-    while (low > 0 && (since_us ?: INT64_MAX) > before->since_us &&
+    while (low > 0 && (since_us ?: INT64_MAX) > earliest_us &&
            (members->gaps[low - 1].until_us ?: INT64_MAX) >= (since_us ?: found_us - LIST_NOTES_US))
         since_us = members->gaps[--low].since_us - UNCOMMITTED_NOTES_US;
-    return before->folding_us ? before->since_us : MAX(since_us, before->since_us);
+    return before && before->folding_us ? earliest_us : MAX(since_us, earliest_us);
 }
 
 int64_t periods_readiness_since_us(const struct noted_state *state)
@@ -173,6 +173,31 @@ void periods_add_past(struct noted_states *member, const struct pod_outage *outa
     add_past_period(member, (struct period){outage->up_us, .state = member->items});
 }
 
+static bool desires(const struct noted_state *own, const char *pod)
+{
+    int64_t ordinal = member_ordinal(pod);
+    return ordinal >= own->desired_start && ordinal - own->desired_start < own->desired;
+}
+
+/* A member whose first pod was found after a gap can have had another one in that gap. It has no down there,
+ * as nothing says that it did not serve. */
+static void add_unnoted(struct periods *all, const struct members *members, const struct workload *workload,
+                        size_t index, int64_t until_us)
+{
+    const struct noted_state *found = workload->members[index].items;
+    bool is_found_later = found->is_found && found->noted_us > workload->recorded_us + LIST_NOTES_US;
+    int64_t since_us = is_found_later ? periods_hidden_since_us(members, found) : 0;
+    if (since_us == 0)
+        return;
+    since_us = MAX(since_us, workload->recorded_us);
+    for (const struct noted_state *own = workload->own.items; own; own = state_next(own)) {
+        struct period period = {MAX(since_us, own->since_us), found, index,
+                                .is_desired = desires(own, found->pod), .is_hidden = true};
+        if (period.since_us < MIN(own->until_us, until_us))
+            APPEND(all->items, all->count, period);
+    }
+}
+
 void periods_add_member(struct periods *all, const struct members *members, struct workload *workload,
                         size_t index)
 {
@@ -189,9 +214,9 @@ void periods_add_member(struct periods *all, const struct members *members, stru
         add_period(&periods, (struct period){found->created_us, found, .serves = true, .is_hidden = true});
     for (size_t i = 0; i < member->count; i++)
         add_state(&periods, members, &member->items[i]);
-    int64_t ordinal = member_ordinal(member->items->pod);
     for (size_t i = 0; i < member->past_count && member->past[i].since_us < periods.items->since_us; i++)
         APPEND(all->items, all->count, member->past[i])->member = index;
+    add_unnoted(all, members, workload, index, periods.items->since_us);
     size_t first = all->count;
     for (size_t i = 0; i < periods.count; i++) {
         int64_t since_us = periods.items[i].since_us;
@@ -202,7 +227,7 @@ void periods_add_member(struct periods *all, const struct members *members, stru
             struct period period = periods.items[i];
             period.member = index;
             period.since_us = own == start ? since_us : own->since_us;
-            period.is_desired = ordinal >= own->desired_start && ordinal - own->desired_start < own->desired;
+            period.is_desired = desires(own, found->pod);
             if (own != start && period.is_desired == all->items[all->count - 1].is_desired)
                 continue;
             follow_downs(member, all->count > first ? &all->items[all->count - 1] : NULL, &period);
