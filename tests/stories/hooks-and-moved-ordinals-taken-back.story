@@ -16,6 +16,8 @@ delete pod db-2
 Then that member comes back, and a corrected hook replaces the first
 wait_until not pod_is db-2 .metadata.uid "$lost"
 wait_until pod_ready db-2
+# The next attempt is now furthest away, so none begins before the edit.
+wait_until 120 message_says db 'for db-0 failed \(attempt 2\)'
 from_now
 edit db "$(hook beforeScaleDown "done")"
 wait_until 120 steps_were db beforeScaleDown:0 delete:0
