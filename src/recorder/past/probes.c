@@ -80,9 +80,12 @@ bool probes_had_succeeded(const struct past_pod *pod, const struct past_containe
 bool probes_begin_in_start(const struct past_pod *pod, const struct past_container *container,
                            const struct past_event *series)
 {
-    int64_t started_us = past_events_sum(&pod->events, PAST_STARTED, container->name).first_us;
-    int64_t first_probe_us = container->delay_us + container->startup_period_us + container->period_us;
-    return series->first_us - started_us <= first_probe_us + KUBE_TIME_TOLERANCE_US;
+    const struct past_event started = past_events_sum(&pod->events, PAST_STARTED, container->name),
+                            starting = past_events_sum(&pod->events, PAST_STARTING, container->name);
+    int64_t probed_us =
+        MAX((started.first_us ?: container->started_us) + container->delay_us, starting.last_us);
+    return series->first_us - probed_us <=
+           container->startup_period_us + container->period_us + KUBE_TIME_TOLERANCE_US;
 }
 
 bool probes_end_in_ready(const struct past_pod *pod, const struct past_container *container,

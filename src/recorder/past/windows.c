@@ -155,9 +155,9 @@ static void add_series(struct signs *signs, const struct past_member *member, co
      * sign. */
     if (!down.reason && probes_are_scattered(series, container))
         down.since_us = down.until_us;
-    /* A series that began in a successor's start continues the outage of the pod before it. */
-    bool begins_in_replacement = pod > member->pods && probes_begin_in_start(pod, container, series);
-    add_sign(signs, down, series->count)->begins_ready = had_succeeded && !begins_in_replacement;
+    /* A series that began in a pod's start can continue the outage of an earlier pod. */
+    bool may_continue_outage = pod > member->pods && probes_begin_in_start(pod, container, series);
+    add_sign(signs, down, series->count)->begins_ready = had_succeeded && !may_continue_outage;
 }
 
 static void add_signs_of_pod(struct signs *signs, const struct past_member *member,

@@ -140,6 +140,19 @@ CASE(a_busy_kubelet_reports_an_exit_late)
     assert_downs("OOMKilled 111-119!; about OOMKilled 100-119!");
 }
 
+/* One Event counts the failures of a slow start, and those of a failure much later. */
+CASE(a_window_from_a_successors_start_is_no_upper_bound)
+{
+    ready_pod(100, 0, 101, 1505);
+    born("old", -500, -499);
+    event("old", STOPPING, 1, -400, -400);
+    deleted_by_controller(-400);
+    born("now", 100, 101);
+    event("now", "Unhealthy", "Startup probe failed", 6, 110, 160);
+    event("now", UNREADY, 9, 170, 1500);
+    assert_downs("NotReady 1501-1505!; about NotReady 170-1505! 9x");
+}
+
 CASE(a_later_ready_can_be_a_kubelets_restart)
 {
     ready_pod(-8000, 100, 180, 900);
@@ -451,6 +464,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_exit_lasts_until_a_ready_that_follows_it),
         TEST(a_busy_kubelet_reports_an_exit_late),
+        TEST(a_window_from_a_successors_start_is_no_upper_bound),
         TEST(a_later_ready_can_be_a_kubelets_restart),
         TEST(an_exit_without_a_transition_is_no_outage),
         TEST(a_restart_for_a_new_image_is_an_update),
