@@ -97,9 +97,6 @@ bool pruning_hides_counts(const struct day *day, struct period period)
 {
     for (const struct pruning *each = day->prunings; each < day->prunings + day->pruning_count; each++) {
         struct period time = {each->cut_us, each->edit_us};
-        /* The last state in another journal can have lasted until retention repeated the next. */
-        if (each->cut_us > day->gaps[0].until_us)
-            time.until_us = MAX(time.until_us, each->removal_us);
         if (day->has_flapped)
             time.until_us = MAX(time.until_us, each->cut_us + MEMBER_FOLD_S * US_PER_S);
         if (each->is_done && each->was_leading && time.until_us && period_overlaps(time, period))

@@ -53,6 +53,7 @@ struct noted_state {
     /* Retention's cut, if that may have removed the note before this one. Otherwise 0. */
     int64_t cut_us;
     bool has_begun_outage; /* only known with cut_us */
+    bool was_absent;       /* the member has not served since that cut, although its last known pod did */
     const struct audit_journal *journal;
     int64_t seq, noted_us;
     /* The state before, of the same member or workload; NULL for the first. It can be of another pod with the

@@ -12,7 +12,7 @@
  *                size= (whose resize restarts it) why= (of the exit) started= finished=
  *                stopped (not restarted yet) init sidecar=IMAGE pvc=UID volume= capacity= pvc_term no_pvc
  *     neoset     the later statements are about the NeoSet of the same name
- *     gap        until=; without it, the gap lasts
+ *     gap        until= (without it, the gap lasts) led= (since when, by a leader that was not read)
  *     cut        retention has removed the notes before it; since= (the end of another journal's term)
  *     row        of an outage: pod= until= reason= code= update of=OPERATION foreign (another journal's)
  *                rev= past window uncounted proven replicas= removed flapping
@@ -311,8 +311,9 @@ static inline void day_add(cJSON *states, const char *subject, int64_t at_us)
                (struct member_warning){"shop", day.owner, "db-0", .key = "", .missing = "Secret/db",
                                        .last_us = at_us});
     } else if (str_equal(subject, "gap")) {
-        members_add_gap(&day.incidents.members,
-                        &(struct gap){.since_us = at_us, .until_us = word_us("until", 0)});
+        members_add_gap(&day.incidents.members, &(struct gap){.since_us = at_us,
+                                                              .until_us = word_us("until", 0),
+                                                              .hides_changes_us = word_us("led", 0)});
     } else if (str_equal(subject, "cut")) {
         members_add_gap(&day.incidents.members, &(struct gap){.is_pruned = true,
                                                               .since_us = word_us("since", 0),

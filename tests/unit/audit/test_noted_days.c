@@ -161,6 +161,31 @@ CASE(the_desired_count_before_a_workloads_first_note_needs_a_proof)
          "50: 1/2 at least; 80: 1/2"});
 }
 
+#define TWO_BEFORE_CUT                                                                                       \
+    "0 db replicas=2 foreign; 0 db-0 new foreign; 0 db-1 new foreign; 5 db-0 up foreign; 5 db-1 up foreign;" \
+    "300 cut since=100;"
+
+static void outages_of_the_last_member(struct buf *text)
+{
+    const struct noted_states *member = &workload()->members[workload()->member_count - 1];
+    for (size_t i = 0; i < member->down_count; i++)
+        if (member->downs[i].is_outage)
+            add_time(text, member->downs[i].since_us, member->downs[i].until_us);
+}
+
+CASE(a_pod_that_was_scaled_away_before_a_cut_does_not_serve_after_it)
+{
+    CHECK_ROWS(levels,
+               {TWO_BEFORE_CUT
+                "600 db-0 down; 600 row until=900; 900 db-0 up; 200 db replicas=1 repeated noted=1500;",
+                "90: 2/2 about; 200: 2/1 at least; 300: 1/1; 600: 0/1 short; 900: 1/1"});
+    CHECK_ROWS(outages_of_the_last_member,
+               {TWO_BEFORE_CUT "500 db replicas=2; 501 db-1 new; 520 db-1 up;", ""},
+               {TWO_BEFORE_CUT "500 db replicas=2; 500 db-1 new; 520 db-1 up;", ""},
+               {TWO_BEFORE_CUT "500 db replicas=2; 500 db-1 new; 500 row pod=db-1 until=520; 520 db-1 up;",
+                "500-520"});
+}
+
 CASE(pods_that_another_controller_has_taken_are_not_down)
 {
     CHECK_ROWS(levels, {TWO "100 db-1 released;", "100: unknown"},
@@ -214,6 +239,9 @@ CASE(a_member_that_began_in_a_gap_can_have_served)
                /* Only the gap can hide an earlier pod, and only while it is desired. */
                {ONE "20 db replicas=2; 100 gap until=300; 250 db-1 new up found noted=300;",
                 "20: 1/2; 90: 1/2 at most; 250: 2/2"},
+               {ONE "20 db replicas=2; 30 gap led=200 until=300; 250 db-1 new up found noted=300;",
+                "20: 1/2; 190: 1/2 at most; 250: 2/2"},
+               {ONE "100 db replicas=2; 101 gap until=105; 103 db-1 new found noted=105;", "100: 1/2"},
                {ONE "100 gap until=300; 200 db replicas=2 found noted=300; 250 db-1 new up found noted=300;",
                 "90: 1/1 at least; 200: 1/2 at most; 250: 2/2"});
 }
@@ -1201,6 +1229,7 @@ int main(void)
         TEST(a_pod_that_is_found_down_had_served_unless_it_handed_over),
         TEST(a_pods_first_note_after_a_cut_tells_whether_it_had_served),
         TEST(the_desired_count_before_a_workloads_first_note_needs_a_proof),
+        TEST(a_pod_that_was_scaled_away_before_a_cut_does_not_serve_after_it),
         TEST(pods_that_another_controller_has_taken_are_not_down),
         TEST(a_scale_in_a_gap_bounds_the_downtime),
         TEST(a_gap_or_a_fold_hides_a_member),

@@ -2,7 +2,8 @@
  *
  * Ends the pods that went away under a leader whose entries were not read. The next leader notes each pod
  * that exists when it takes over, but not the absence of one that its own journal never had. So that pod
- * would seem to go on serving. */
+ * would seem to go on serving. The same holds for a leader's time that retention has removed, where the cut
+ * takes the place of the takeover. */
 #include "audit/join/members/members.h"
 
 #include "audit/times.h"
@@ -42,7 +43,8 @@ static const struct noted_state *find_takeover(const struct noted_state *first, 
     return takeover;
 }
 
-/* Then that leader compares the cluster with its own note, and notes the pod's end itself. */
+/* A leader whose journal already has the pod compares the cluster with that note, and notes its end itself.
+ */
 static bool leader_knew_pod(const struct noted_state *first, const struct noted_state *end,
                             const struct gap *gap, const struct noted_state *takeover)
 {
@@ -53,41 +55,28 @@ static bool leader_knew_pod(const struct noted_state *first, const struct noted_
     return last && last->uid;
 }
 
-static bool desires(const struct noted_state *own, const char *pod)
+/* The member's notes are from first to end. */
+static void add_end(struct noted_states *ends, struct noted_state *first, const struct noted_state *end,
+                    const struct gap *gap, const struct noted_state *takeover, const struct notes *notes)
 {
-    int64_t ordinal = member_ordinal(pod);
-    return ordinal >= own->start && ordinal - own->start < own->replicas;
-}
-
-static void find_ends(struct member_notes *noted, const struct notes *notes, const struct gap *gap,
-                      struct noted_states *ends)
-{
-    const struct noted_state *all_end = noted->states + noted->state_count, *takeover = NULL;
-    for (struct noted_state *first = noted->states, *end = first; first < all_end; first = end) {
-        while (end < all_end && is_same_workload(first, end) && str_equal(first->pod, end->pod))
-            end++;
-        if (!*first->pod) { /* a workload's own notes precede its members' */
-            takeover = find_takeover(first, end, gap);
-            continue;
-        }
-        if (!takeover || !is_same_workload(first, takeover))
-            continue;
-        /* Nobody lists the pods at retention's cut, so a missing note proves nothing there. */
-        struct noted_state *start =
-            gap->is_pruned ? members_find_start_after_cut(first, end, gap, notes) : NULL;
-        if (gap->is_pruned && (state_is_deleted(takeover) || (desires(takeover, first->pod) && !start)))
-            continue;
-        const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);
-        if (!last || !last->uid || leader_knew_pod(first, end, gap, takeover))
-            continue;
-        APPEND(ends->items, ends->count,
-               (struct noted_state){last->namespace, last->owner, last->pod, .since_us = takeover->noted_us,
-                                    .is_found = true, .journal = takeover->journal, .seq = takeover->seq,
-                                    .noted_us = takeover->noted_us, .folded_down_us = NOT_KNOWN});
-        if (start) { /* it now follows a known state */
-            start->cut_us = 0;
-            start->is_found = false;
-        }
+    struct noted_state *start = gap->is_pruned ? members_find_start_after_cut(first, end, gap, notes) : NULL;
+    if (start)
+        start->was_absent = true;
+    /* Nobody lists the pods at retention's cut, so a missing note proves nothing there. */
+    if (gap->is_pruned && (state_is_deleted(takeover) || (state_has_replica(takeover, first->pod) && !start)))
+        return;
+    const struct noted_state *last = find_unconfirmed(first, end, gap, takeover);
+    if (!last || !last->uid || leader_knew_pod(first, end, gap, takeover))
+        return;
+    /* A repeated count already held at the cut, and an end after the cut would have left a note. */
+    int64_t at_us = gap->is_pruned && takeover->is_repeated && !start ? gap->until_us : takeover->noted_us;
+    APPEND(ends->items, ends->count,
+           (struct noted_state){last->namespace, last->owner, last->pod, .since_us = at_us, .is_found = true,
+                                .was_absent = start != NULL, .journal = takeover->journal,
+                                .seq = takeover->seq, .noted_us = at_us, .folded_down_us = NOT_KNOWN});
+    if (start) { /* it now follows a known state */
+        start->cut_us = 0;
+        start->is_found = false;
     }
 }
 
@@ -95,9 +84,27 @@ bool members_end_lost_pods(struct members *members, const struct notes *notes)
 {
     struct member_notes *noted = &members->noted;
     struct noted_states ends = {0};
-    for (size_t i = 0; i < members->gap_count; i++)
-        if (members->gaps[i].hides_changes_us && members->gaps[i].until_us)
-            find_ends(noted, notes, &members->gaps[i], &ends);
+    const struct noted_state *all_end = noted->states + noted->state_count, *own = NULL;
+    const struct noted_state **takeovers =
+        xcalloc(members->gap_count + 1, sizeof(const struct noted_state *));
+    for (struct noted_state *first = noted->states, *end = first; first < all_end; first = end) {
+        while (end < all_end && is_same_workload(first, end) && str_equal(first->pod, end->pod))
+            end++;
+        if (!*first->pod) /* a workload's own notes precede its members' */
+            own = first;
+        if (!own || !is_same_workload(first, own))
+            continue;
+        for (size_t i = 0; i < members->gap_count; i++) {
+            const struct gap *gap = &members->gaps[i];
+            if (!gap->hides_changes_us || !gap->until_us)
+                continue;
+            if (first == own)
+                takeovers[i] = find_takeover(first, end, gap);
+            else if (takeovers[i])
+                add_end(&ends, first, end, gap, takeovers[i], notes);
+        }
+    }
+    free((void *)takeovers);
     for (size_t i = 0; i < ends.count; i++)
         APPEND(noted->states, noted->state_count, ends.items[i]);
     free(ends.items);

@@ -183,6 +183,13 @@ static inline int64_t member_ordinal(const char *pod)
     return dash ? strtoll(dash + 1, NULL, 10) : 0;
 }
 
+/* own is a workload's state. Its spec has this pod, even if the workload is being deleted. */
+static inline bool state_has_replica(const struct noted_state *own, const char *pod)
+{
+    int64_t ordinal = member_ordinal(pod);
+    return ordinal >= own->start && ordinal - own->start < own->replicas;
+}
+
 static inline const struct noted_state *state_next(const struct noted_state *state)
 {
     return state->is_open ? NULL : state + 1;

@@ -136,7 +136,7 @@ static void follow_downs(struct noted_states *member, const struct period *befor
                        .since_us = period->since_us,
                        .until_us = member->items[member->count - 1].until_us,
                        .bound = is_other_pod && (found || before->is_hidden) ? BOUND_AT_LEAST : BOUND_EXACT,
-                       .is_outage = found || (before && before->serves),
+                       .is_outage = found || (before && before->serves && !period->state->was_absent),
                        .is_asked = is_other_pod,
                        .is_open = true,
                        .first = MAX(period->state, states_at(member, period->since_us) ?: period->state)});
@@ -179,17 +179,28 @@ static bool desires(const struct noted_state *own, const char *pod)
     return ordinal >= own->desired_start && ordinal - own->desired_start < own->desired;
 }
 
+/* From when nobody watched before a list found this state, or INT64_MAX if there is no such gap. A leader
+ * whose journal was not read is missed from the last write before it, but notes can have followed that. */
+static int64_t find_unwatched_us(const struct members *members, const struct noted_state *found)
+{
+    int64_t hidden_us = periods_hidden_since_us(members, found);
+    for (const struct gap *gap = members->gaps; gap < members->gaps + members->gap_count; gap++)
+        if (gap->since_us - UNCOMMITTED_NOTES_US == hidden_us)
+            return MAX(gap->since_us, gap->hides_changes_us) - UNCOMMITTED_NOTES_US;
+    return INT64_MAX;
+}
+
 /* A member whose first pod was found after a gap can have had another one in that gap. It has no down there,
  * as nothing says that it did not serve. */
-static void add_unnoted(struct periods *all, const struct members *members, const struct workload *workload,
-                        size_t index, int64_t until_us)
+static void add_gap_before_first_note(struct periods *all, const struct members *members,
+                                      const struct workload *workload, size_t index, int64_t until_us)
 {
     const struct noted_state *found = workload->members[index].items;
-    bool is_found_later = found->is_found && found->noted_us > workload->recorded_us + LIST_NOTES_US;
-    int64_t since_us = is_found_later ? periods_hidden_since_us(members, found) : 0;
-    if (since_us == 0)
+    if (!found->is_found)
         return;
-    since_us = MAX(since_us, workload->recorded_us);
+    int64_t since_us = MAX(find_unwatched_us(members, found), workload->recorded_us);
+    if (found->noted_us - since_us < BRIEF_GAP_US)
+        return;
     for (const struct noted_state *own = workload->own.items; own; own = state_next(own)) {
         struct period period = {MAX(since_us, own->since_us), found, index,
                                 .is_desired = desires(own, found->pod), .is_hidden = true};
@@ -216,7 +227,7 @@ void periods_add_member(struct periods *all, const struct members *members, stru
         add_state(&periods, members, &member->items[i]);
     for (size_t i = 0; i < member->past_count && member->past[i].since_us < periods.items->since_us; i++)
         APPEND(all->items, all->count, member->past[i])->member = index;
-    add_unnoted(all, members, workload, index, periods.items->since_us);
+    add_gap_before_first_note(all, members, workload, index, periods.items->since_us);
     size_t first = all->count;
     for (size_t i = 0; i < periods.count; i++) {
         int64_t since_us = periods.items[i].since_us;

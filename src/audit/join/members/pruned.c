@@ -30,7 +30,7 @@ void members_mark_cuts(const struct members *members, struct noted_state *notes,
     }
 }
 
-/* Had the older pod served since the cut, its end would have begun an outage. */
+/* The end of a pod that served after the cut begins an outage. So without one, the new pod replaced none. */
 struct noted_state *members_find_start_after_cut(struct noted_state *first, const struct noted_state *end,
                                                  const struct gap *cut, const struct notes *notes)
 {
@@ -86,8 +86,7 @@ int64_t members_cut_known_us(const struct members *members, const struct noted_s
     const struct gap *gap = find_pruned(members, first->journal);
     if (!gap || own->is_found || own->noted_us < gap->until_us || own->created_us >= gap->until_us)
         return 0;
-    bool was_desired = member_ordinal(first->pod) - own->start < own->replicas;
-    return first->is_found && was_desired ? first->since_us : gap->until_us;
+    return first->is_found && state_has_replica(own, first->pod) ? first->since_us : gap->until_us;
 }
 
 /* A note of a flapping pod belongs to an outage that began earlier. */
@@ -103,9 +102,10 @@ static bool goes_down(const struct noted_state *state, const struct pod_outage *
 
 void members_take_cut_outage(struct noted_states *member, const struct pod_outage *outage)
 {
-    for (struct noted_state *state = member->items; state < member->items + member->count; state++) {
-        if (!state->cut_us || outage->down_us - SLACK_US > state->since_us ||
-            outage->up_us + SLACK_US < state->since_us)
+    const struct noted_state *earlier = states_at(member, outage->down_us - SLACK_US - 1) ?: member->items;
+    for (struct noted_state *state = member->items + (earlier - member->items);
+         state < member->items + member->count && state->since_us <= outage->up_us + SLACK_US; state++) {
+        if (!state->cut_us || state->since_us < outage->down_us - SLACK_US)
             continue;
         if (goes_down(state, outage))
             state->has_begun_outage = true;
