@@ -93,10 +93,22 @@ void pruning_take_edit(struct day *day, bool is_deletion)
             each->edit_us = is_deletion ? INT64_MAX : cluster_now_us(day);
 }
 
+static bool lacks_pod_at(const struct truth *truth, int64_t at_us)
+{
+    for (const struct level *level = truth->levels; level < truth->levels + truth->count; level++)
+        if (period_has(level->time, at_us))
+            return pods_count(level->serving) < level->desired;
+    return false;
+}
+
 bool pruning_hides_counts(const struct day *day, struct period period)
 {
     for (const struct pruning *each = day->prunings; each < day->prunings + day->pruning_count; each++) {
         struct period time = {each->cut_us, each->edit_us};
+        /* A pod that is down at the cut is unknown from its last state in another journal to its next note.
+         */
+        if (each->cut_us > day->gaps[0].until_us && lacks_pod_at(&day->truth, each->cut_us))
+            time.until_us = MAX(time.until_us, each->removal_us);
         if (day->has_flapped)
             time.until_us = MAX(time.until_us, each->cut_us + MEMBER_FOLD_S * US_PER_S);
         if (each->is_done && each->was_leading && time.until_us && period_overlaps(time, period))
