@@ -16,9 +16,13 @@
 /* The reasons of the Events about an incident, which the journal has as notices too. */
 #define COMPONENT_NOTICE_DOWN "ComponentDown"
 #define COMPONENT_NOTICE_RECOVERED "ComponentRecovered"
+/* The reason of the problem that the last run of a CronJob, such as the backup, did not succeed. */
+#define COMPONENT_NOTICE_CRONJOB_FAILED "CronJobFailed"
 
 /* An outage that does not change is noted again after this long. */
 enum { COMPONENT_REPEAT_S = 300 };
+/* The controller looks at least this often: while a component is short, and in a suspension. */
+enum { COMPONENT_LOOK_S = 10, COMPONENT_SUSPENDED_LOOK_S = 25 };
 
 /* The look read the workload at some moment between these two. */
 #define COMPONENT_ASKED_US "asked_us"
@@ -37,7 +41,8 @@ enum { COMPONENT_REPEAT_S = 300 };
 #define COMPONENT_UPDATING "updating"
 #define COMPONENT_SUSPENDED "suspended"
 #define COMPONENT_INHERITED "inherited" /* the condition Serving of an earlier leader named it already */
-#define COMPONENT_INHERITED_US "inherited_us" /* the start that it gave */
+#define COMPONENT_INHERITED_US "inherited_us"     /* the start that it gave */
+#define COMPONENT_AFTER_EVICTION "after_eviction" /* the pod that its first look found evicted */
 
 /* The rule that made the outage an incident. It stays until the outage ends. */
 #define COMPONENT_INCIDENT "incident"

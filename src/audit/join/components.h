@@ -7,7 +7,7 @@
 #include "audit/load/notes.h"
 
 /* Makes the outages that overlap the filter's time range, and drops the notices that repeat their notes. */
-void components_join(const struct audit_filter *range, struct notes *notes);
+void components_join(const struct audit *audit, const struct audit_filter *range, struct notes *notes);
 /* Gives each outage the last write to its workload, unless one of the members' gaps can hide a later one. */
 int components_find_changes(const struct audit *audit, const struct members *members, struct notes *notes,
                             struct error **err);

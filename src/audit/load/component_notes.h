@@ -23,6 +23,7 @@ struct component_note {
     int ready, replicas;
     bool is_updating, is_suspended, is_inherited, is_incident;
     const char *end;
+    const char *evicted_pod;     /* see COMPONENT_AFTER_EVICTION */
     const char *version, *stage; /* of a hop */
     struct component_cause cause;
 };
@@ -42,12 +43,14 @@ struct component_down {
     int64_t none_ready_us, unseen_us; /* the sums of its states without a Ready replica, and of its gaps */
     int fewest_ready, replicas;
     bool is_incident;
+    bool is_ongoing; /* a running controller still sees it */
     struct component_state *states;
     size_t state_count;
     /* The last write to the workload before it, which need not be the cause. at_us 0: none is recorded. */
     struct component_change {
         int64_t at_us;
-        const char *kind; /* of its operation, or NULL */
+        const char *kind;         /* of its operation, or NULL */
+        const char *user, *actor; /* who requested that, or NULL */
         struct part_ref operation;
     } change;
 };

@@ -55,6 +55,9 @@ char *component_down_text(const struct component_down *down)
     if (note->end) /* its other notes were pruned */
         return xasprintf("%s %s was short of replicas", note->kind, note->title);
     CLEANUP_FREE char *state = component_state_text(note);
+    if (down->first->evicted_pod)
+        return xasprintf("After the eviction of Pod %s, %s %s had %s", down->first->evicted_pod, note->kind,
+                         note->title, state);
     return xasprintf("%s %s had %s", note->kind, note->title, state);
 }
 
@@ -75,6 +78,8 @@ char *component_harm_text(const struct component_down *down)
         buf_add_text(&text, down->fewest_ready == 0 ? "was seen without a Ready replica"
                                                     : "was seen short of replicas");
     }
+    if (down->is_ongoing)
+        buf_add_text(&text, " (ongoing)");
     return buf_take(&text);
 }
 
@@ -83,6 +88,8 @@ const char *component_occasion_text(const struct component_down *down)
 {
     if (down->first->is_suspended)
         return ", while suspended";
+    if (down->first->evicted_pod)
+        return ", after an eviction";
     return down->first->is_updating ? ", in an update" : "";
 }
 
@@ -90,7 +97,7 @@ const char *component_end_text(const struct component_down *down)
 {
     const char *end = down->last->end;
     if (!end)
-        return "no end recorded";
+        return down->is_ongoing ? "ongoing" : "no end recorded";
     if (str_equal(end, COMPONENT_END_SCALED_DOWN))
         return "was scaled down";
     return str_equal(end, COMPONENT_END_REMOVED) ? "was removed" : "recovered";

@@ -45,16 +45,20 @@ static void open_journals(struct audit *audit)
     assert_int_equal(audit_open(audit, paths, earlier_journal ? 2 : 1, NULL), 0);
 }
 
-/* In Markdown. */
-static const char *first_screen_of(struct audit_filter filter)
+static const char *whole_page(struct postmortem_request request)
 {
     struct audit audit = {0};
     struct buf out = BUF_INIT((size_t)1 << 20);
-    const struct postmortem_request request = {.filter = filter, .is_markdown = true};
     open_journals(&audit);
     assert_int_equal(audit_postmortem(&audit, &request, &out, NULL), 0);
     audit_close(&audit);
-    CLEANUP_FREE char *page = buf_take(&out);
+    return keep_text(buf_take(&out));
+}
+
+/* In Markdown. */
+static const char *first_screen_of(struct audit_filter filter)
+{
+    const char *page = whole_page((struct postmortem_request){.filter = filter, .is_markdown = true});
     return TEXT("%.*s", (int)(strstr(page, "This report covers") - page), page);
 }
 
@@ -126,14 +130,49 @@ SCENARIO(an_upgrade_that_fails_shows_its_edit_stage_and_cause)
     set_version("9.9.1");
     run_for(400);
     const char *screen = first_screen();
-    assert_contains(screen, "## StatefulSet gitlab-gitaly had no Ready replica for at least 5m");
+    assert_contains(screen, "## StatefulSet gitlab-gitaly had no Ready replica for at least 6m");
     assert_contains(screen, "could not pull the image app:none");
     assert_contains(screen, "9.8.4 → 9.9.1");
     assert_contains(screen, "stage 1 of 8");
     assert_contains(screen, "| StatefulSet/gitlab-gitaly\n");
-    assert_contains(screen, "no end recorded");
+    assert_contains(screen, "in the upgrade requested by ");
+    assert_contains(screen, "| ongoing |");
     assert_string_equal(query("SELECT reason, updating, stage, change, ended ISNULL FROM components"),
                         "ErrImagePull,1,Dependencies,upgrade,1\n");
+}
+
+SCENARIO(an_outage_lasts_until_the_last_look_of_a_running_controller)
+{
+    begin("9.9.1");
+    set_ready(GITALY, 0);
+    run_for(200);
+    assert_string_equal(query("SELECT none_ready_s BETWEEN 160 AND 200 FROM components"), "1\n");
+    assert_contains(first_screen(), "s (ongoing)\n");
+    kill_program(&lab.scene->program);
+    assert_contains(first_screen(), "no end recorded");
+    assert_null(strstr(first_screen(), "ongoing"));
+}
+
+SCENARIO(a_hop_is_told_by_its_own_versions)
+{
+    begin("9.7.1");
+    set_version("9.9.1");
+    await_status("version", "9.8.4");
+    const char *page = whole_page((struct postmortem_request){.filter = core, .is_markdown = true});
+    assert_contains(page, "The upgrade from 9.7.1 to 9.8.4 was completed");
+    assert_contains(page, "9.7.1 → 9.8.4, for the edit of spec.version.version");
+}
+
+SCENARIO(a_command_in_a_message_is_code_in_html)
+{
+    hold_migrations("9.9.1");
+    begin_install("9.9.1");
+    await_status("conditions.Progressing.reason", "RunningMigrations");
+    finish_job(MIGRATIONS, false);
+    await_status("phase", "Failed");
+    const char *page = whole_page((struct postmortem_request){.filter = core});
+    assert_contains(page, "<code>kubectl logs ");
+    assert_contains(page, "-f`. Delete the Job to run it again.</title>"); /* SVG has no such element */
 }
 
 SCENARIO(an_outage_that_is_no_incident_says_so)
@@ -247,6 +286,9 @@ int main(int argc, char **argv)
         release_test(a_quiet_day_says_what_was_seen),
         release_test(an_outage_counts_only_its_time_without_a_ready_replica_as_such),
         release_test(an_upgrade_that_fails_shows_its_edit_stage_and_cause),
+        release_test(an_outage_lasts_until_the_last_look_of_a_running_controller),
+        release_test(a_hop_is_told_by_its_own_versions),
+        release_test(a_command_in_a_message_is_code_in_html),
         release_test(an_outage_that_is_no_incident_says_so),
         release_test(a_failover_is_a_gap_in_one_outage_and_no_edit),
         release_test(a_report_on_one_component_opens_with_that),

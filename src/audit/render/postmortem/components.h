@@ -15,3 +15,5 @@ void postmortem_component_lines(struct document *document, const struct review *
                                 const struct incident *incident);
 void postmortem_component_table(struct document *document, const struct review *review,
                                 const struct incident *incident);
+/* The newest times in which the last run of a CronJob had not succeeded. */
+void postmortem_cron_job_lines(struct document *document, const struct review *review);

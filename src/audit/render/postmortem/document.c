@@ -19,6 +19,20 @@ static void escape_html(struct buf *out, const char *text)
     }
 }
 
+/* Messages quote commands in backticks. */
+static void escape_html_prose(struct buf *out, const char *text)
+{
+    CLEANUP_FREE char *copy = xstrdup(text);
+    char *rest = copy;
+    while (strchr(rest, '`') != strrchr(rest, '`')) {
+        escape_html(out, strsep(&rest, "`"));
+        buf_add_text(out, "<code>");
+        escape_html(out, strsep(&rest, "`"));
+        buf_add_text(out, "</code>");
+    }
+    escape_html(out, rest);
+}
+
 /* GitHub and GitLab turn URLs, mentions, references and :emoji: into links or pictures even if their
  * punctuation has backslashes. Only a code span prevents that. */
 static bool needs_code_span(const char *word)
@@ -88,14 +102,25 @@ static void add_plain(struct buf *out, const char *text)
         buf_add_text(out, " … (cut)");
 }
 
-static void add_text(struct document *document, const char *text)
+static void add_escaped(struct document *document, const char *text,
+                        void (*as_html)(struct buf *out, const char *text))
 {
     CLEANUP_BUF struct buf plain = BUF_INIT((size_t)TEXT_BYTES_MAX * 8);
     add_plain(&plain, text);
     if (document->is_terminal)
         buf_add_text(document->out, buf_text(&plain));
     else
-        (document->is_markdown ? escape_markdown : escape_html)(document->out, buf_text(&plain));
+        (document->is_markdown ? escape_markdown : as_html)(document->out, buf_text(&plain));
+}
+
+static void add_text(struct document *document, const char *text)
+{
+    add_escaped(document, text, escape_html_prose);
+}
+
+void document_literal(struct document *document, const char *text)
+{
+    add_escaped(document, text, escape_html);
 }
 
 void document_markup(struct document *document, const char *html, const char *markdown)
@@ -193,7 +218,7 @@ void document_begin(struct document *document, const char *title, const char *he
                     "<meta http-equiv=\"Content-Security-Policy\" content=\"" POSTMORTEM_CONTENT_POLICY
                     "\">\n<title>Postmortem: ",
                     "# Postmortem: ");
-    add_text(document, title);
+    document_literal(document, title);
     if (!document->is_markdown) {
         buf_addf(document->out, "</title>\n<style>\n%s</style>\n<main>\n<h1><small>Postmortem%s ",
                  page_files[0].text, headline ? ":" : "</small>");
@@ -271,7 +296,7 @@ void document_quote(struct document *document, const char *lines)
         if (document->is_markdown)
             add_plain(document->out, line);
         else
-            add_text(document, line);
+            document_literal(document, line);
         document_markup(document, "\n", "\n");
     }
     document_markup(document, "</pre>\n", "");
@@ -302,7 +327,7 @@ static void begin_tag(struct document *document)
         document_markup(document, "<tr>", "|");
     document_markup(document, "<td data-title=\"", " ");
     if (!document->is_markdown)
-        add_text(document, document->titles[document->column]);
+        document_literal(document, document->titles[document->column]);
 }
 
 static void begin_cell(struct document *document, const char *text)

@@ -28,8 +28,10 @@ void document_markup(struct document *document, const char *html, const char *ma
 void document_markup_terminal(struct document *document, const char *text);
 /* On a terminal, begins a line with this label. Its text is wrapped beside the label. */
 void document_field(struct document *document, const char *label);
-/* In HTML, this is also safe inside SVG and quoted attributes. */
+/* In HTML, what is between backticks becomes code. */
 void document_text(struct document *document, const char *format, ...) DOCUMENT_FORMAT(2);
+/* It makes no element, so it is safe inside SVG and quoted attributes. */
+void document_literal(struct document *document, const char *text);
 /* A word with the sign and color of its tone. */
 void document_badge(struct document *document, enum sheet_tone tone, const char *text);
 void document_heading(struct document *document, const char *text);

@@ -265,6 +265,7 @@ void postmortem_opening(struct document *document, const struct review *review)
         add_facts(document, review, subject);
     if (review->worst)
         add_simultaneous(document, review);
+    postmortem_cron_job_lines(document, review);
     if (review_worst_component(review, subject))
         add_components(document, review, subject);
     else

@@ -20,8 +20,9 @@ struct postmortem_request {
      * report on, or POSTMORTEM_ANY_CLUSTER. Otherwise the UID of an object must prove their cluster. */
     const char *cluster;
     bool is_markdown;
-    bool is_terminal;    /* only the first screen, as plain text within audit->look.columns */
-    const char *command; /* for a terminal: as the user typed it, to show how to get the rest */
+    bool is_terminal;     /* only the first screen, as plain text within audit->look.columns */
+    const char *command;  /* for a terminal: as the user typed it, to show how to get the rest */
+    const char *download; /* optional, for HTML: the URL of a link that saves the report */
     bool quotes_logs;
     bool is_csv;               /* only the events, to audit->out */
     const char *csv_directory; /* optional; created if it is missing. audit->look must be CSV */
