@@ -33,6 +33,9 @@ int manifests_read_for_filter(const struct options *options, struct manifests *r
 void manifests_done(struct manifests *manifests);
 #define CLEANUP_MANIFESTS __attribute__((cleanup(manifests_done)))
 
+/* Removes the objects for which `is_taken` is true, and returns them. Both lists keep their order. */
+struct manifests manifests_take(struct manifests *manifests, bool (*is_taken)(const cJSON *object));
+
 /* Rejects two objects with the same group, kind, namespace and name. Call it after defaulting the
  * namespaces. */
 int manifests_check_unique(const struct manifests *manifests, struct error **err);

@@ -452,12 +452,20 @@ static void flags_of_kubectl_work_or_name_the_alternative(void **state)
     assert_true(is_there(stage, MAPS "/a"));
 }
 
-static void a_helm_hook_gets_a_warning(void **state)
+#define HOOK(name, events) MAP(name ", annotations: {helm.sh/hook: '" events "'}", "x")
+
+static void only_helm_hooks_of_a_deployment_are_applied(void **state)
 {
     struct stage *stage = *state;
     start_server(stage, NULL, false);
-    expect_apply(stage, MAP("a, annotations: {helm.sh/hook: pre-delete}", "x"), "", 0, "created",
-                 "is a Helm hook (pre-delete)");
+    expect_apply(stage, HOOK("a", "post-delete"), "", 0, NULL, "a Helm hook for post-delete");
+    expect_apply(stage, HOOK("a", "pre-delete,pre-rollback") HOOK("b", "test") MAP("b", "x"), "", 0,
+                 "created", "skipped ConfigMap b");
+    expect_apply(stage, HOOK("c", "pre-rollback, Pre-Upgrade") HOOK("d", "post-install"), "", 0, "created",
+                 "is a Helm hook (post-install)");
+    expect_steps(
+        stage,
+        "apply-new ConfigMap/b applied\napply-new ConfigMap/c applied\napply-new ConfigMap/d applied\n");
 }
 
 /* The first object is rejected, which ends its operation and leaves the others open. */
@@ -526,7 +534,7 @@ int main(void)
         stage_test(what_moves_meanwhile_is_looked_at_again),
         stage_test(helm_keeps_its_fields_unless_a_manager_is_named),
         stage_test(flags_of_kubectl_work_or_name_the_alternative),
-        stage_test(a_helm_hook_gets_a_warning),
+        stage_test(only_helm_hooks_of_a_deployment_are_applied),
         stage_test(what_is_being_deleted_is_refused_in_a_list_too),
         stage_test(a_throttled_or_dropped_request_is_retried),
         stage_test(continue_lists_each_unfinished_apply_once),
