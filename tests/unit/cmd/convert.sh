@@ -239,14 +239,14 @@ claims='selector: {matchLabels: {a: b}}, volumeClaimTemplates: [{metadata: {name
 job_ports() { set_of db '' "$claims" | ctl resize job -n prod -f - "$@" | values port; }
 is "another port of the API server" "53 53 443 6443 8443" "$(job_ports --api-port 8443)"
 is "one that is allowed anyway" "53 53 443 6443" "$(job_ports --api-port 6443)"
-pod_rules_and_warnings() { # label [flag]
+pod_rules() { # label [flag]
     echo "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {$claims, template: {metadata: {labels: {$1: shop}}}}}" |
-        ctl resize job -n prod -f - "${@:2}" >"$scratch/job.yaml"
-    echo "$(grep -cE '^ *- "?pods"?$' "$scratch/job.yaml") $(grep -c 'pass --protect-pods' "$scratch/errors")"
+        ctl resize job -n prod -f - "${@:2}" | grep -cE '^ *- "?pods"?$'
 }
-is "the Job has no access to pods" "0 0" "$(pod_rules_and_warnings app)"
-is "pods that Argo CD may track" "0 1" "$(pod_rules_and_warnings app.kubernetes.io/instance)"
-is "--protect-pods" "1 0" "$(pod_rules_and_warnings app.kubernetes.io/instance --protect-pods)"
+is "the Job has no access to pods" 0 "$(pod_rules app)"
+is "pods that Argo CD may track" "1 1" "$(pod_rules app.kubernetes.io/instance) $(pod_rules argocd.argoproj.io/instance)"
+is "--protect-pods" 1 "$(pod_rules app --protect-pods)"
+is "--protect-pods=false" 0 "$(pod_rules app.kubernetes.io/instance --protect-pods=false)"
 for port in 0 65536 https; do
     set_of db '' "$claims" | ctl resize job -n prod -f - --api-port $port >/dev/null
     is "--api-port $port" "64 1" "$? $(grep -c 'is not a port' "$scratch/errors")"
