@@ -63,7 +63,8 @@ static const struct option_command commands[] = {
                           "fails or has no more pods to wait for, as at a partition or under OnDelete, and "
                           "with 3 if the template that it began "
                           "with is rolled back, or the release has failed in an earlier NeoSet of its order. "
-                          "It does not wait for volume expansion.\nWith "
+                          "It does not wait for volume expansion. `rollout status` also exits with 3 while "
+                          "OnDelete holds pods back.\nWith "
                           "statefulset/NAME or sts/NAME, shows whether the PVCs have the "
                           "sizes that the StatefulSet declares; -w then waits until they do, and exits with "
                           "3 if they cannot. It waits for no pod: for that, run `kubectl rollout "
@@ -440,6 +441,7 @@ static const struct option_spec specs[] = {
      .commands = OF(RESIZE_JOB)},
     {.name = "protect-pods",
      .help = "let the Job list and patch the namespace's pods, so that Argo CD does not prune them",
+     .fallback_text = "if the pods have its tracking label",
      .commands = OF(RESIZE_JOB)},
     {.name = "yes",
      .help = "do not ask for confirmation",

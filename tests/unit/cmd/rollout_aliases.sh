@@ -20,6 +20,16 @@ says 1 'not done within --timeout' rollout status neo/mysql --timeout 1s
 says 0 'not reconciled yet' rollout status mysql --watch=false
 reconcile
 says 0 '1 of 1 updated, 1 ready' rollout status neoset/mysql
+sed 's/name: mysql/name: vault/; s/app: db/app: vault/g; s/serviceName/updateStrategy: {type: OnDelete}, &/' "$scratch/set.yaml" >"$scratch/vault.yaml"
+says 0 created apply -f "$scratch/vault.yaml"
+reconcile
+says 0 '1 of 1 updated' rollout status vault
+says 0 vault set image vault db=db:2
+reconcile
+says 3 'OnDelete, so its pods get the new template only when you delete them' rollout status vault
+says 3 OnDelete rollout status vault --watch=false
+says 0 '0 of 1 updated' status vault -w
+says 0 OnDelete status vault
 says 0 'mysql paused' rollout pause mysql
 says 0 'mysql resumed' -n default rollout resume mysql
 says 0 restart rollout restart mysql --dry-run=server
