@@ -83,12 +83,13 @@ sed 's|apps/v1|apps.neo.io/v1alpha1|; s/StatefulSet/NeoSet/' "$file" >"$scratch/
 says 2 'give -n ci' apply -f "$scratch/converted.yaml"
 says 0 'default created' apply -n default -f "$file"
 says 0 'default unchanged' apply -f "$file"
-kubectl create -n ci -f - >/dev/null <<<'{"apiVersion": "apps/v1", "kind": "ControllerRevision", "revision": 1,
+kubectl create -n default -f - >/dev/null <<<'{"apiVersion": "apps/v1", "kind": "ControllerRevision", "revision": 1,
     "metadata": {"name": "absent-kept-u1", "labels": {"apps.neo.io/resize-of": "u1"}},
     "data": {"kind": "StatefulSet", "metadata": {"name": "absent"}, "spec": {}}}'
 write_sets 1Gi absent
-says 2 'give -n ci' apply -f "$file"
+is "a workload that a resize has deleted" 0 "$(neosetctl plan -f "$file" 2>&1 | grep -c 'give -n ci')"
 write_sets 1Gi new
-says 0 'default created' apply -f "$file"
+says 2 'give -n ci or -n default' apply -f "$file"
+POD_NAMESPACE=default says 0 'default created' apply -f "$file"
 
 report
