@@ -108,25 +108,6 @@ rules:
     resources: [servicemonitors, podmonitors, prometheusrules]
     verbs: [get, list, create, patch, delete]
 ---
-# The two roles above in one. Up to 0.3, namespace-rbac.yaml bound this role, and those releases may use any of its kinds.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: neoset-gitlabcore-release
-rules:
-  - {apiGroups: [""], resources: [secrets, persistentvolumeclaims], verbs: [get, list, create, patch]}
-  - {apiGroups: [""], resources: [configmaps], verbs: [get, list, watch, create, patch, delete]}
-  - {apiGroups: [""], resources: [pods, services, serviceaccounts], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [""], resources: [resourcequotas, limitranges, events], verbs: [list]}
-  - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [apps.gitlab.com], resources: [gitlabsecrets], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [gateway.networking.k8s.io], resources: [gateways, httproutes, tcproutes], verbs: [get, list, create, patch, delete]}
-  - {apiGroups: [monitoring.coreos.com], resources: [servicemonitors, podmonitors, prometheusrules], verbs: [get, list, create, patch, delete]}
----
 # For users: the built-in view, edit and admin roles can read GitLabCores. A GitLabSecrets can hold a secret's value.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

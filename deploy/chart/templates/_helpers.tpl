@@ -1,11 +1,4 @@
-{{/*
-`helm upgrade --reuse-values` ignores this chart's values.yaml, so a value that was added after 0.2 may be missing.
-Templates return text: a condition returns "true" or nothing.
-*/}}
-{{- define "neoset.isEnabled" }}
-  {{- if ne (toString .Values.enabled) "false" }}true{{ end }}
-{{- end }}
-
+{{/* Templates return text: a condition returns "true" or nothing. */}}
 {{- define "neoset.reconcilesNeoSets" }}
   {{- if not (or .Values.volumesOnly .Values.historyOnly) }}true{{ end }}
 {{- end }}
@@ -124,7 +117,7 @@ Our spread constraint could collide with the user's, because Kubernetes refuses 
 
 {{/* The value of --resize-abandoned. extraArgs comes last on the command line, so it wins. */}}
 {{- define "neoset.resizeAbandoned" }}
-  {{- $time := kindIs "invalid" .Values.resizeAbandoned | ternary "2m" .Values.resizeAbandoned }}
+  {{- $time := .Values.resizeAbandoned }}
   {{- range regexFindAll `--resize-abandoned[= ]\S+` (join " " .Values.extraArgs) -1 }}
     {{- $time = regexFind "[^= ]+$" . }}
   {{- end }}

@@ -1,4 +1,4 @@
-{{- if include "neoset.isEnabled" . }}
+{{- if .Values.enabled }}
 {{- $labels := include "neoset.labels" . }}
 {{- $placement := include "neoset.placement" . }}
 {{- $component := dict }}

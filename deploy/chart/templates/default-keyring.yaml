@@ -1,4 +1,4 @@
-{{- if and (include "neoset.isEnabled" .) (include "neoset.defaultKeyring" .) }}
+{{- if and .Values.enabled (include "neoset.defaultKeyring" .) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-{{- if and (include "neoset.isEnabled" .) .Values.prioritizeLease }}
+{{- if and .Values.enabled .Values.prioritizeLease }}
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:

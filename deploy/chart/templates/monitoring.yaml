@@ -1,4 +1,4 @@
-{{- if include "neoset.isEnabled" . }}
+{{- if .Values.enabled }}
 {{- $labels := include "neoset.labels" . }}
 apiVersion: v1
 kind: Service

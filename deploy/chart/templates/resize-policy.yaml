@@ -1,5 +1,5 @@
 {{- $version := include "neoset.mutatingPolicyVersion" . }}
-{{- if and (include "neoset.isEnabled" .) (include "neoset.expandsVolumes" .) $version }}
+{{- if and .Values.enabled (include "neoset.expandsVolumes" .) $version }}
 {{- include "neoset.refuseUnconfirmedSizes" . }}
 {{- /* An uninstall removes these policies. Without a controller they would accept sizes that nothing applies. */}}
 {{- range regexSplit `(?m)^---\s*$` (.Files.Get "manifests/resize/policy.yaml") -1 }}

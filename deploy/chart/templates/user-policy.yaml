@@ -1,4 +1,4 @@
-{{- if and (include "neoset.isEnabled" .) (include "neoset.recordsUsers" .) }}
+{{- if and .Values.enabled (include "neoset.recordsUsers" .) }}
 # Notes on a NeoSet or GitLabCore which authenticated user made each of its last eight generations, one a line:
 #
 #   apps.neo.io/edited-by: "7 alice@example.com\n8 system:serviceaccount:ci:deployer"

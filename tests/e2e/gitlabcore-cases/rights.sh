@@ -197,19 +197,19 @@ case_routes_need_the_addons_role_and_a_writer_who_has_it() {
     expect yes is_marked httproutes "$ns" login
 }
 
-# The binding of 0.3, and the manual's way from it to the narrower role.
-case_a_namespace_of_0_3_keeps_its_routes() {
+case_an_instance_that_loses_the_addons_role_keeps_its_objects() {
+    local objects
     create_route_crd
-    k delete rolebinding neoset-gitlabcore-base
-    k create rolebinding neoset-gitlabcore-release --clusterrole neoset-gitlabcore-release --serviceaccount neoset-system:neoset-controller
-    k create rolebinding owner --clusterrole admin --user owner
+    k apply -f deploy/gitlabcore/addons-rbac.yaml
     install_release 9.9.1 "$(extras "$(sample httproutes "$ns" web)")"
+    objects=$(names httproutes,deployments,statefulsets,services)
     expect web names httproutes
-    eventually is_refused owner 'because the controller has it'
 
-    set_values "$(extras '')"
-    eventually prints '' names httproutes
-    sed -n "s/^  kubectl -n gitlab \(.*\(namespace-rbac\|rolebinding\)\)/kubectl -n $ns \1/p" deploy/docs/reference/upgrading.md | bash -e
-    eventually write_as owner ''
+    k delete -f deploy/gitlabcore/addons-rbac.yaml
+    set_values "$(extras "$(sample httproutes "$ns" web 'changed: "yes"')")"
+    eventually has_reason Available ApplyFailed
+    expect_match 'httproutes.*gitlabcore.addonNamespaces' message Available
+    expect "$objects" names httproutes,deployments,statefulsets,services
+    k apply -f deploy/gitlabcore/addons-rbac.yaml
     eventually is_settled
 }

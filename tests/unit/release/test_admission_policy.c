@@ -88,22 +88,10 @@ SCENARIO(the_policies_check_each_write_permission_of_the_roles)
     yaml_documents_done(&roles);
 }
 
-SCENARIO(the_release_role_is_the_base_and_addons_roles_together)
-{
-    struct yaml_documents roles = read_manifests("deploy/gitlabcore/rbac.yaml");
-    CLEANUP_JSON cJSON *both = json_copy(rules_of(&roles, "neoset-gitlabcore-base"));
-    const cJSON *rule = NULL;
-    cJSON_ArrayForEach (rule, rules_of(&roles, "neoset-gitlabcore-addons"))
-        json_append_item(both, json_copy(rule));
-    assert_true(json_equal(both, rules_of(&roles, "neoset-gitlabcore-release")));
-    yaml_documents_done(&roles);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_policies_check_each_write_permission_of_the_roles),
-        cmocka_unit_test(the_release_role_is_the_base_and_addons_roles_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
