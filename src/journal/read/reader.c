@@ -58,7 +58,7 @@ int reader_fail(struct journal_reader *reader, int code, struct error **err)
     int kind = code & 0xff;
     if (kind == SQLITE_NOTADB)
         return error_set(err, ERROR_INVALID, "%s is not a journal (not a SQLite file)", path);
-    if (kind == SQLITE_CORRUPT)
+    if (kind == SQLITE_CORRUPT && !failure_read_errno(reader->db, code))
         return error_set(err, ERROR_CORRUPT,
                          "journal %s is damaged (%s), and was not changed: read or " JOURNAL_RESTORE_ADVICE,
                          path, sqlite3_errmsg(reader->db));

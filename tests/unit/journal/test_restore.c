@@ -6,6 +6,7 @@
 
 #include "journal/reader.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -67,6 +68,51 @@ static void the_writer_sets_the_wal_aside_and_continues_the_backup(void **state)
     assert_int_equal(journal_run(fixture->journal), seq + 1);
 }
 
+static void copy_backup_over_open_journal(struct journal_fixture *fixture)
+{
+    CLEANUP_FREE char *backup = xasprintf("%s/night.db", fixture->folder);
+    journal_fixture_note(fixture, "before the backup");
+    journal_fixture_settle(fixture);
+    struct journal_reader *reader = NULL;
+    assert_int_equal(journal_reader_open(fixture->path, &reader, NULL), 0);
+    assert_int_equal(journal_backup(reader, backup, NULL, NULL, NULL), 0);
+    journal_reader_close(reader);
+    journal_fixture_note(fixture, "after the backup");
+    journal_fixture_settle(fixture);
+    size_t length = 0;
+    CLEANUP_FREE char *bytes = whole_file(backup, &length);
+    CLEANUP_CLOSE int fd = open(fixture->path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    assert_int_equal(write(fd, bytes, length), length);
+}
+
+static void expect_backup_after_restart(struct journal_fixture *fixture)
+{
+    journal_close(STEAL(fixture->journal), "stopped as asked");
+    journal_fixture_open(fixture);
+    assert_null(journal_fixture_verify(fixture));
+    assert_string_equal(
+        journal_fixture_sql(fixture->path, "SELECT group_concat(reason) FROM entry WHERE kind = 'note'"),
+        "before the backup");
+}
+
+static void a_stop_leaves_a_backup_that_was_copied_over_the_open_journal(void **state)
+{
+    copy_backup_over_open_journal(*state);
+    expect_backup_after_restart(*state);
+}
+
+static void a_commit_finds_a_backup_that_was_copied_over_the_open_journal(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    copy_backup_over_open_journal(fixture);
+    journal_fixture_note(fixture, "after the copy");
+    journal_commit(fixture->journal);
+    env_sim_run_for(fixture->env, 1000000);
+    assert_int_equal(journal_health(fixture->journal), JOURNAL_DEAD);
+    assert_non_null(strstr(journal_problem(fixture->journal), "replaced while it was in use"));
+    expect_backup_after_restart(fixture);
+}
+
 static void a_reader_refuses_the_pair_and_says_why(void **state)
 {
     struct journal_fixture *fixture = *state;
@@ -90,6 +136,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_writer_sets_the_wal_aside_and_continues_the_backup),
         TEST(a_reader_refuses_the_pair_and_says_why),
+        TEST(a_stop_leaves_a_backup_that_was_copied_over_the_open_journal),
+        TEST(a_commit_finds_a_backup_that_was_copied_over_the_open_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,11 +4,14 @@
 #include "journal_fixture.h"
 
 #include "base/time_text.h"
+#include "journal/reader.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -294,6 +297,62 @@ static void an_old_damaged_page_stops_only_retention(void **state)
     assert_null(journal_fixture_verify(&scene->fixture));
 }
 
+/* The pages of the main file that the disk cannot read; none while the last is 0. */
+static int64_t first_bad_page, last_bad_page;
+
+/* SQLite calls this one, or the same under the other name. */
+ssize_t pread64(int fd, void *buf, size_t nbytes, off64_t offset)
+{
+    int64_t page = offset / PAGE_BYTES + 1;
+    if (offset % PAGE_BYTES != 0 || page < first_bad_page || page > last_bad_page)
+        return syscall(SYS_pread64, fd, buf, nbytes, offset);
+    errno = EIO;
+    return -1;
+}
+
+ssize_t pread(int fd, void *buf, size_t nbytes, off_t offset)
+{
+    return pread64(fd, buf, nbytes, offset);
+}
+
+static void an_old_bad_block_stops_only_retention_while_it_lasts(void **state)
+{
+    struct scene *scene = *state;
+    scene->fixture.options.server_us = NULL;
+    journal_fixture_stop(&scene->fixture);
+    first_bad_page = last_bad_page = find_leaf(scene, "entry", 2);
+    start(scene, 5 * DAY_US);
+    work_for_days(scene, 2);
+    last_bad_page = 0;
+    assert_int_equal(journal_health(scene->fixture.journal), JOURNAL_WELL);
+    assert_true(metrics(scene).is_damaged);
+    assert_int_equal(scene->warnings.count, 1);
+    assert_non_null(strstr(scene->warnings.last, strerror(EIO)));
+    assert_null(strstr(scene->warnings.last, "is damaged"));
+    pass(scene, 2 * MINUTE_US);
+    assert_false(metrics(scene).is_damaged);
+    assert_null(journal_fixture_verify(&scene->fixture));
+}
+
+static void a_read_error_at_the_start_is_not_called_damage(void **state)
+{
+    struct scene *scene = *state;
+    struct journal_fixture *fixture = &scene->fixture;
+    journal_fixture_stop(fixture);
+    CLEANUP_ERROR struct error *of_writer = NULL, *of_reader = NULL;
+    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
+    first_bad_page = 2;
+    last_bad_page = INT64_MAX;
+    int opened = journal_open(fixture->env, &fixture->options, &fixture->journal, &of_writer);
+    int read = journal_reader_open(fixture->path, &reader, &of_reader);
+    last_bad_page = 0;
+    assert_int_equal(opened, -ERROR_UNREACHABLE);
+    assert_int_equal(read, -ERROR_UNREACHABLE);
+    assert_non_null(strstr(error_text(of_writer), strerror(EIO)));
+    assert_non_null(strstr(error_text(of_reader), strerror(EIO)));
+    assert_null(strstr(error_text(of_writer), "restore a backup"));
+}
+
 /* The start looks for rows that an interrupted removal has left, and those would be in the first leaf. */
 static void damage_that_retention_meets_at_the_start_is_not_fatal(void **state)
 {
@@ -353,6 +412,8 @@ int main(void)
         TEST(checkpoints_dated_1970_do_not_make_earlier_history_old),
         TEST(a_checkpoint_dated_in_the_future_holds_back_neither_checkpoints_nor_retention),
         TEST(an_old_damaged_page_stops_only_retention),
+        TEST(an_old_bad_block_stops_only_retention_while_it_lasts),
+        TEST(a_read_error_at_the_start_is_not_called_damage),
         TEST(damage_that_retention_meets_at_the_start_is_not_fatal),
         TEST(a_damaged_record_of_an_old_run_is_not_fatal),
         TEST(a_damaged_record_of_an_old_run_is_reported_beside_other_warnings),
