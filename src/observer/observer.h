@@ -29,3 +29,7 @@ void observer_drop(struct observer *observer, enum kube_resource resource, const
  * After this call, the pod's next list does not queue behind those that only the history needs. */
 const struct pod_warnings *observer_warnings(struct observer *observer, const char *namespace,
                                              const char *name, const char *uid);
+
+/* The time for a change of a pod that has no timestamp: ours, or the API server's if ours is ahead of it.
+ * Such a change would otherwise follow the pod's next timestamp, and the pod would seem down until then. */
+int64_t observer_now_us(struct manager *manager);

@@ -80,7 +80,7 @@ void progress_find_outages(struct recorder *recorder, const struct recorded_set 
 {
     struct outages *outages = &tracking_find(&recorder->controller, group->key)->outages;
     const struct neoset_spec *spec = &group->set->spec;
-    int64_t now_us = env_wall_us(recorder->controller.env);
+    int64_t now_us = observer_now_us(recorder->controller.manager);
     size_t at = 0;
     for (int ordinal = spec->start; !group->set->deleting && spec_has_ordinal(spec, ordinal); ordinal++) {
         while (at < group->pod_count && group->pods[at].cached->ordinal < ordinal)

@@ -13,7 +13,7 @@ enum { FAILURE_THRESHOLD = 3 };
 
 int64_t cluster_now_us(const struct day *day)
 {
-    return env_wall_us(day->scene->world);
+    return env_wall_us(day->scene->world) - day->clock_ahead_us;
 }
 
 static void take_change(void *context, const struct kubesim_change *change)
@@ -38,9 +38,10 @@ void cluster_make(struct day *day)
     scene->world = scene->files.env;
     env_sim_reseed(scene->world, day->seed);
     env_sim_on_route(scene->world, latency, NULL);
-    scene->server = sim_server_make_watched(
-        scene->world,
-        &(struct sim_server_hooks){.changed = take_change, .audited = ignore_audit, .context = day});
+    scene->server = sim_server_make_watched(scene->world, &(struct sim_server_hooks){.changed = take_change,
+                                                                                     .audited = ignore_audit,
+                                                                                     .context = day,
+                                                                                     .sends_date = true});
     struct kubelet_options kubelet = {.seed = day->seed, .node_count = 3, .caller_answers_probes = true};
     kubelet_options_real(&kubelet);
     sim_server_attach_kubelet(scene->server, &kubelet);

@@ -66,9 +66,10 @@ struct day {
 
     /* cluster.c */
     struct scene *scene;
-    unsigned failing; /* the pods whose readiness probe fails */
-    int active;       /* with standbys: the pod that is none */
-    int successor;    /* the same, except in a handover */
+    int64_t clock_ahead_us; /* of the recorders, against the cluster */
+    unsigned failing;       /* the pods whose readiness probe fails */
+    int active;             /* with standbys: the pod that is none */
+    int successor;          /* the same, except in a handover */
     struct container {
         char uid[40];
         int restarts, age_s, failures;

@@ -885,6 +885,59 @@ SCENARIO(two_clusters_share_no_workload)
     assert_answer(VERDICTS, "db:candidate served");
 }
 
+/* --- bad days ------------------------------------------------------------------------------------------- */
+
+SCENARIO(an_outage_of_ten_days_is_in_the_report_of_the_last_minute)
+{
+    INSTALL(.replicas = 2, .is_neoset = str_equal(*state, "NeoSet"));
+    day->failing = 1;
+    day_wait(day, 60);
+    for (int i = 0; i < 10; i++) { /* asleep, which is faster to simulate */
+        env_sim_freeze(day->programs->env, 86400 * US_PER_S);
+        env_sim_run_for(day->scene->world, 86400 * US_PER_S);
+        day_wait(day, 120);
+    }
+    read_live();
+    reading.filter.since_us = cluster_now_us(day) - 60 * US_PER_S;
+    assert_answer("SELECT group_concat(pod || ' ' || reason) FROM outages", "db-0 NotReady");
+    assert_seconds("SELECT duration_s / 86400 FROM outages", 10, 10);
+    assert_answer(INCIDENTS, "1");
+}
+
+static void set_clock_ahead(int seconds)
+{
+    env_sim_jump_wall(day->scene->world, seconds * US_PER_S - day->clock_ahead_us);
+    day->clock_ahead_us = seconds * US_PER_S;
+}
+
+static void expect_true_downtime_with_clock_ahead(int seconds)
+{
+    INSTALL(.replicas = 2, .is_neoset = true, .has_volumes = true);
+    day_wait(day, 700);
+    set_clock_ahead(seconds);
+    day_wait(day, 30);
+    deploy("v2", 3);
+    /* A change without a timestamp, while the pod is down. */
+    edit(V1 "/persistentvolumeclaims/data-db-1/status", "{status: {capacity: {storage: 2Gi}}}");
+    day_wait(day, 700);
+    set_clock_ahead(0);
+    day_wait(day, 700);
+    assert_answer(INCIDENTS, "0");
+    assert_answer("SELECT count(*) FROM outages", "2");
+    assert_seconds("SELECT sum(duration_s) FROM outages", 10, 25);
+    assert_seconds("SELECT sum(duration_s) FROM phases WHERE outage", 10, 25);
+}
+
+SCENARIO(a_clock_that_is_ahead_invents_no_downtime)
+{
+    expect_true_downtime_with_clock_ahead(600);
+}
+
+SCENARIO(a_clock_that_is_behind_counts_each_outage_once)
+{
+    expect_true_downtime_with_clock_ahead(-600);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, finish)
 #define TEST_KIND(name, kind)                                                                                \
     {                                                                                                        \
@@ -956,6 +1009,9 @@ int main(void)
         TEST(the_opening_names_the_release_that_failed),
         TEST(a_query_over_unrecorded_time_says_so_once),
         TEST(two_clusters_share_no_workload),
+        TEST_BOTH_KINDS(an_outage_of_ten_days_is_in_the_report_of_the_last_minute),
+        TEST(a_clock_that_is_ahead_invents_no_downtime),
+        TEST(a_clock_that_is_behind_counts_each_outage_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

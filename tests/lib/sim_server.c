@@ -7,6 +7,7 @@
 #include "kube/resource.h"
 
 #include <stdio.h>
+#include <time.h>
 #include <utlist.h>
 
 enum { WRITES_MAX = 100000 };
@@ -199,12 +200,19 @@ static void send_answer(struct exchange *exchange)
         edit_response(exchange);
     char seconds[16];
     snprintf(seconds, sizeof(seconds), "%d", response->retry_after_s);
-    struct http_header headers[3] = {{"Audit-Id", response->audit_id ? response->audit_id : ""}};
+    struct http_header headers[4] = {{"Audit-Id", response->audit_id ? response->audit_id : ""}};
     size_t count = 1;
     if (response->retry_after_s > 0)
         headers[count++] = (struct http_header){"Retry-After", seconds};
     if (response->etag)
         headers[count++] = (struct http_header){"ETag", response->etag};
+    char date[64];
+    if (exchange->server->hooks.sends_date) {
+        const time_t now_s = server_now_us(exchange->server) / US_PER_S;
+        struct tm parts;
+        ENSURE(strftime(date, sizeof(date), "%a, %d %b %Y %T GMT", gmtime_r(&now_s, &parts)) > 0);
+        headers[count++] = (struct http_header){"Date", date};
+    }
     env_sim_http_answer(exchange->call, response->status, headers, count,
                         response->body ? response->body : "", response->body_length);
 }

@@ -29,6 +29,7 @@ struct sim_server_hooks {
     /* Sees each request first. Returns true if it has ended the call itself. */
     bool (*intercept)(void *context, struct env_sim_call *call);
     void *context;
+    bool sends_date; /* responses have the server's time in a Date header */
 };
 /* The same without a list of writes (sim_server_write_count() stays 0) and without a kubelet at first: hooks
  * see everything, and each request is cheaper: no managed fields either, unless the audit log is asked for.

@@ -59,7 +59,7 @@ static char *describe_overlap(const struct cached_set *set, const struct failove
 static bool has_lasted(struct controller *controller, const struct set_group *group,
                        const struct outage *overlap, int64_t age_us)
 {
-    int64_t left_us = overlap->down_us + age_us - env_wall_us(controller->env);
+    int64_t left_us = overlap->down_us + age_us - observer_now_us(controller->manager);
     if (left_us > 0)
         loop_wake_at(controller->loop, group->key, env_boot_us(controller->env) + left_us);
     return left_us <= 0;
@@ -70,7 +70,8 @@ void tracking_check_overlap(struct controller *controller, const struct set_grou
 {
     const struct outages *overlaps = &tracked->failovers.overlaps;
     if (overlaps->open && has_lasted(controller, group, overlaps->open, OVERLAP_SHARDS_US))
-        failovers_follow_spec(&tracked->failovers, &tracked->outages, group, env_wall_us(controller->env));
+        failovers_follow_spec(&tracked->failovers, &tracked->outages, group,
+                              observer_now_us(controller->manager));
     str_replace(&tracked->overlap_warning, NULL);
     if (!overlaps->open || !(group->set->shows_overlap || has_lasted(controller, group, overlaps->open,
                                                                      HISTORY_LONG_OVERLAP_S * US_PER_S))) {
