@@ -10,30 +10,14 @@ static struct period proven_period(const struct day *day, const cJSON *row, cons
     return time;
 }
 
-static bool is_lower_bound(const cJSON *row)
-{
-    return !str_equal(json_str(row, "bound"), "at_most") && !str_equal(json_str(row, "bound"), "mixed");
-}
-
-static int64_t down_us(const struct truth *truth, struct period time, int ordinal)
-{
-    int64_t sum_us = 0;
-    for (const struct level *level = truth->levels; level < truth->levels + truth->count; level++)
-        if (period_overlaps(level->time, time) && level->started & ~level->serving & 1U << ordinal)
-            sum_us += level->time.until_us - level->time.since_us;
-    return sum_us;
-}
-
 static void check_outage(struct check *check, const cJSON *row)
 {
     const struct truth *truth = &check->day->truth;
     const struct period time = proven_period(check->day, row, "down"), inner = period_widen(time, -EDGE_US);
     int ordinal = (json_str(row, "pod") ?: "db-0")[strlen("db-")] - '0';
     const char *fault = NULL;
-    /* A pod can serve within a window, but not throughout. */
     if (truth_fewest(truth, period_widen(time, EDGE_US), 1U << ordinal) > 0 ||
-        (is_lower_bound(row) && inner.since_us < inner.until_us &&
-         truth_most(truth, inner, 1U << ordinal) > 0))
+        (inner.since_us < inner.until_us && truth_most(truth, inner, 1U << ordinal) > 0))
         fault = "served";
     /* A pod whose scale-down waits may count or not. */
     for (size_t i = 0; i < truth->absence_count && inner.since_us < inner.until_us; i++)
@@ -43,10 +27,9 @@ static void check_outage(struct check *check, const cJSON *row)
         truth_most(truth, period_widen((struct period){time.until_us, time.until_us}, EDGE_US),
                    1U << ordinal) == 0)
         fault = "was not Ready at its end";
-    struct period outage = truth_outage(truth, time, ordinal);
-    if (str_equal(json_str(row, "bound"), "at_most") &&
-        time.until_us - time.since_us + 2 * EDGE_US < down_us(truth, outage, ordinal))
-        fault = "was down for longer";
+    if (!str_equal(json_str(row, "bound"), "at_least") &&
+        time.since_us < check->day->gaps[0].until_us - EDGE_US && !row_is_exact(row))
+        fault = "has an estimate";
     if (time.until_us > check->day->time.until_us + EDGE_US)
         fault = "outlasts the day";
     if (fault)
@@ -65,8 +48,6 @@ static void check_downtime(struct check *check, const cJSON *row, struct period 
         none_us += length_us >= 0 && level->serving == 0 ? length_us + 2 * EDGE_US : 0;
         below_us += length_us >= 0 && serving < level->desired ? length_us + 2 * EDGE_US : 0;
     }
-    if (!is_lower_bound(row)) /* all of a window counts */
-        none_us = below_us = time.until_us - time.since_us;
     if (row_seconds(row, "none_ready_s") * 1e6 > (double)(none_us + EDGE_US) ||
         row_seconds(row, "below_desired_s") * 1e6 > (double)(below_us + EDGE_US))
         check_fail(check,

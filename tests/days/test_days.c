@@ -227,7 +227,7 @@ static void reconstructions_that_were_once_wrong_are_right(void **state)
         441,   /* one Event counts the failed probes of a successor's start, and of a later failure */
         50444, /* a failing pod is scaled away for less than a minute */
         50845, /* a muted pod is replaced, and its successor is scaled away */
-        51028, /* a window begins at the failed probes of a pod that never served */
+        51028, /* the probes of a pod that never served have failed */
     };
     for (size_t i = 0; i < ARRAY_SIZE(seeds); i++) {
         struct day *day = play_unrecorded_day(seeds[i]);
@@ -241,7 +241,7 @@ static void reconstructions_that_were_once_wrong_are_right(void **state)
 static void a_false_reconstruction_is_detected(void **state)
 {
     (void)state;
-    enum { SEED_OF_A_SCALE_WHILE_FAILING = 806 };
+    enum { SEED_OF_A_SCALE_WHILE_FAILING = 833 };
     static const char *const columns[] = {"duration_s", "below_desired_s", "to", "down"};
     struct day *day = play_unrecorded_day(SEED_OF_A_SCALE_WHILE_FAILING);
     char scaled_away[TIME_TEXT_SIZE];
@@ -253,24 +253,6 @@ static void a_false_reconstruction_is_detected(void **state)
         assert_int_equal(check_past(day, &reports, stdout), 0);
         json_set_item(tables[i]->child, columns[i],
                       i == 3 ? json_new_str(scaled_away) : json_new_int64(100000));
-        assert_int_not_equal(check_past(day, &reports, NULL), 0);
-        reports_done(&reports);
-    }
-    day_free(day);
-}
-
-static void a_false_window_is_detected(void **state)
-{
-    (void)state;
-    enum { SEED_OF_A_WINDOW = 806 };
-    struct day *day = play_unrecorded_day(SEED_OF_A_WINDOW);
-    for (int is_short = 0; is_short <= 1; is_short++) {
-        struct reports reports = reports_read(day);
-        for (cJSON *row = reports.outages->child; row; row = row->next) {
-            json_remove(row, "up");
-            json_set_str(row, "bound", is_short ? "at_most" : "mixed");
-            json_set_item(row, "duration_s", json_new_int64(is_short ? 3 : 100000));
-        }
         assert_int_not_equal(check_past(day, &reports, NULL), 0);
         reports_done(&reports);
     }
@@ -289,8 +271,8 @@ static void rewrite(struct reports *reports, const char *text, const char *lie)
 static void false_evidence_is_detected(void **state)
 {
     (void)state;
-    enum { SEED_OF_A_WINDOW = 806 };
-    struct day *day = play_unrecorded_day(SEED_OF_A_WINDOW);
+    enum { SEED_OF_A_FAILING_POD = 850 };
+    struct day *day = play_unrecorded_day(SEED_OF_A_FAILING_POD);
     CLEANUP_FREE char *deletion = xasprintf("Repeats |\n| %.8s | db-0 | was stopped | |",
                                             day_clock(day->time.until_us - 60 * US_PER_S).text);
     const char *const lies[][2] = {{"## db ", "## db was down for 3s, and "},
@@ -553,7 +535,6 @@ int main(void)
         cmocka_unit_test(a_recreation_leaves_standbys_desired),
         cmocka_unit_test(reconstructions_that_were_once_wrong_are_right),
         cmocka_unit_test(a_false_reconstruction_is_detected),
-        cmocka_unit_test(a_false_window_is_detected),
         cmocka_unit_test(false_evidence_is_detected),
         cmocka_unit_test(a_false_hold_or_recovery_is_detected),
         cmocka_unit_test(each_reconstructed_day_keeps_its_bounds),

@@ -48,18 +48,6 @@ struct past_events probes_find_series(const struct past_pod *pod, const struct p
     return all;
 }
 
-bool probes_are_dense(const struct past_event *series, const struct past_container *container)
-{
-    int64_t span_us = series->last_us - series->first_us;
-    return series->count >= container->failure_threshold &&
-           (series->count - 1) * container->period_us >= span_us - container->period_us / 2;
-}
-
-bool probes_are_scattered(const struct past_event *series, const struct past_container *container)
-{
-    return series->count * longest_interval_us(container) < (series->last_us - series->first_us) / 4 * 3;
-}
-
 /* No Event marks a probe that succeeds. But one did, if the failures are too few to fill the time. */
 bool probes_had_succeeded(const struct past_pod *pod, const struct past_container *container,
                           const struct past_event *series, int64_t now_us)
@@ -75,17 +63,6 @@ bool probes_had_succeeded(const struct past_pod *pod, const struct past_containe
                     past_events_sum(events, PAST_UNPROBED, container->name).count;
     return series->last_us - since_us >
            container->startup_period_us + (count + 2) * longest_interval_us(container);
-}
-
-bool probes_begin_in_start(const struct past_pod *pod, const struct past_container *container,
-                           const struct past_event *series)
-{
-    const struct past_event started = past_events_sum(&pod->events, PAST_STARTED, container->name),
-                            starting = past_events_sum(&pod->events, PAST_STARTING, container->name);
-    int64_t probed_us =
-        MAX((started.first_us ?: container->started_us) + container->delay_us, starting.last_us);
-    return series->first_us - probed_us <=
-           container->startup_period_us + container->period_us + KUBE_TIME_TOLERANCE_US;
 }
 
 bool probes_end_in_ready(const struct past_pod *pod, const struct past_container *container,

@@ -9,17 +9,9 @@
 /* The container's series of failures, oldest first. A probe whose output varies has an Event for each
  * failure, so Events that follow each other closely are one series. The caller frees the items. */
 struct past_events probes_find_series(const struct past_pod *pod, const struct past_container *container);
-/* There is a failure for each period of the series. Then the probe has passed its threshold, although it may
- * have succeeded in between. */
-bool probes_are_dense(const struct past_event *series, const struct past_container *container);
-/* Over a quarter of the series' periods have no failure, which is more than restarts in between explain. */
-bool probes_are_scattered(const struct past_event *series, const struct past_container *container);
 /* The probe had succeeded between the container's last start and the end of the series. */
 bool probes_had_succeeded(const struct past_pod *pod, const struct past_container *container,
                           const struct past_event *series, int64_t now_us);
-/* The series begins with one of the first probes after the container's first start. */
-bool probes_begin_in_start(const struct past_pod *pod, const struct past_container *container,
-                           const struct past_event *series);
 /* The pod's last transition to Ready follows the series at once, so the series had kept it unready. */
 bool probes_end_in_ready(const struct past_pod *pod, const struct past_container *container,
                          const struct past_event *series);

@@ -4,7 +4,7 @@
  * readiness probe with Kubernetes' defaults. */
 #include "base/json_make.h"
 #include "base/time_text.h"
-#include "recorder/past/windows.h"
+#include "recorder/past/downs.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -97,8 +97,7 @@ static void add_down(struct buf *text, const char *prefix, const struct past_dow
         buf_addf(text, " (%s)", down->refusal);
 }
 
-/* A pod whose uid begins with "v" has that as its revision. A time that ends in Ready has a "!".
- * Each window follows a ";", with its count of failed probes. */
+/* A pod whose uid begins with "v" has that as its revision. A time that ends in Ready has a "!". */
 static void assert_downs(const char *expected)
 {
     struct past_member *member = evidence.sets->members;
@@ -113,15 +112,6 @@ static void assert_downs(const char *expected)
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     for (const struct past_down *down = downs.items; down < downs.items + downs.count; down++)
         add_down(&text, text.length ? ", " : "", down);
-    struct past_windows windows =
-        past_windows_find(evidence.sets, member, &downs, EPOCH_US + 3000 * US_PER_S);
-    for (size_t i = 0; i < windows.count; i++) {
-        const struct past_window *window = &windows.items[i];
-        add_down(&text, window->is_upper_bound ? "; at most " : "; about ", &window->down);
-        if (window->failed_probes)
-            buf_addf(&text, " %dx", (int)window->failed_probes);
-    }
-    free(windows.items);
     free(downs.items);
     assert_string_equal(buf_text(&text), expected);
 }
@@ -137,11 +127,11 @@ CASE(an_exit_lasts_until_a_ready_that_follows_it)
 CASE(a_busy_kubelet_reports_an_exit_late)
 {
     ready_pod(-8000, 100, 109, 119);
-    assert_downs("OOMKilled 111-119!; about OOMKilled 100-119!");
+    assert_downs("OOMKilled 111-119!");
 }
 
 /* One Event counts the failures of a slow start, and those of a failure much later. */
-CASE(a_window_from_a_successors_start_is_no_upper_bound)
+CASE(failures_in_a_successors_start_prove_no_outage)
 {
     ready_pod(100, 0, 101, 1505);
     born("old", -500, -499);
@@ -150,13 +140,13 @@ CASE(a_window_from_a_successors_start_is_no_upper_bound)
     born("now", 100, 101);
     event("now", "Unhealthy", "Startup probe failed", 6, 110, 160);
     event("now", UNREADY, 9, 170, 1500);
-    assert_downs("NotReady 1501-1505!; about NotReady 170-1505! 9x");
+    assert_downs("NotReady 1501-1505!");
 }
 
 CASE(a_later_ready_can_be_a_kubelets_restart)
 {
     ready_pod(-8000, 100, 180, 900);
-    assert_downs("OOMKilled 130-180; about OOMKilled 100-180");
+    assert_downs("OOMKilled 130-180");
 }
 
 CASE(an_exit_without_a_transition_is_no_outage)
@@ -180,11 +170,11 @@ CASE(a_slow_start_is_no_outage)
     assert_downs("");
 }
 
-CASE(failures_that_fill_their_span_give_only_a_window)
+CASE(failures_that_fill_their_span_prove_only_its_end)
 {
     ready_pod(-8000, 0, -7990, 200);
     event("now", UNREADY, 10, 100, 190);
-    assert_downs("NotReady 191-200!; at most NotReady 100-200! 10x");
+    assert_downs("NotReady 191-200!");
 }
 
 CASE(blips_are_no_outage_however_long_they_span)
@@ -199,7 +189,7 @@ CASE(a_count_is_no_duration)
     ready_pod(0, 0, 2, 908);
     born("now", 0, 2);
     event("now", UNREADY, 12, 8, 900);
-    assert_downs("NotReady 901-908!; at most NotReady 8-908! 12x");
+    assert_downs("NotReady 901-908!");
 }
 
 CASE(a_scale_down_and_up_is_no_outage)
@@ -257,7 +247,7 @@ CASE(a_muted_pod_can_have_started)
 {
     bad_release(0);
     event("v2", "Failed", "Error: ImagePullBackOff", EVIDENCE_BURST, 106, 150);
-    assert_downs("ImagePullBackOff 100-151, Updating 300-305!; about ImagePullBackOff 100-305!");
+    assert_downs("ImagePullBackOff 100-151, Updating 300-305!");
 }
 
 CASE(a_pod_can_have_served_between_its_crashes)
@@ -265,8 +255,7 @@ CASE(a_pod_can_have_served_between_its_crashes)
     bad_release(106);
     event("v2", "Started", "Started container db", 3, 110, 240);
     event("v2", BACK_OFF, 8, 130, 280);
-    assert_downs("Updating 100-106, CrashLoopBackOff 130-131, CrashLoopBackOff 280-305!; about "
-                 "CrashLoopBackOff 130-305!");
+    assert_downs("Updating 100-106, CrashLoopBackOff 130-131, CrashLoopBackOff 280-305!");
 }
 
 CASE(a_pod_that_never_became_ready_had_failed)
@@ -274,7 +263,7 @@ CASE(a_pod_that_never_became_ready_had_failed)
     bad_release(106);
     event("v2", UNREADY, 18, 112, 282);
     event("v2", STOPPING, 1, 290, 290);
-    assert_downs("Updating 100-106, Updating 290-305!; about NotReady 100-305! 18x");
+    assert_downs("Updating 100-106, Updating 290-305!");
 }
 
 static void fail_until_muted(void)
@@ -288,7 +277,7 @@ CASE(a_muted_pod_that_was_rolled_back_had_failed)
 {
     bad_release(106);
     fail_until_muted();
-    assert_downs("Updating 100-106, Updating 290-305!; about NotReady 100-305! 14x");
+    assert_downs("Updating 100-106, Updating 290-305!");
 }
 
 CASE(a_muted_pod_that_a_third_revision_replaced_can_have_been_slow)
@@ -299,7 +288,7 @@ CASE(a_muted_pod_that_a_third_revision_replaced_can_have_been_slow)
     deleted_by_controller(100);
     born("v2", 105, 106);
     fail_until_muted();
-    assert_downs("Updating 100-106, Updating 290-305!; about Updating 100-242 14x");
+    assert_downs("Updating 100-106, Updating 290-305!");
 }
 
 CASE(a_deleted_pod_shows_only_that_it_restarted)
@@ -382,7 +371,7 @@ CASE(a_probes_output_does_not_matter)
     for (int second = 180; second >= 100; second -= 10)
         event("now", UNREADY, 1, second, second);
     event("now", "Unhealthy", "(combined from similar events): Readiness probe failed: 1", 16, 190, 340);
-    assert_downs("NotReady 399-400!; at most NotReady 100-400! 25x");
+    assert_downs("NotReady 399-400!");
 }
 
 CASE(failures_since_the_last_ready_are_no_outage)
@@ -400,7 +389,7 @@ CASE(a_native_sidecar_counts_as_a_container)
                   " initContainers: [{name: db, restartPolicy: Always, readinessProbe: {}}]}}");
     evidence_read_containers(&evidence, evidence.sets->members->pods, pod);
     event("now", UNREADY, 10, 100, 190);
-    assert_downs("NotReady 191-200!; at most NotReady 100-200! 10x");
+    assert_downs("NotReady 191-200!");
 }
 
 CASE(a_taint_evicts_the_pod_that_had_the_name)
@@ -420,7 +409,7 @@ CASE(an_update_with_a_slow_start_is_no_failure)
     bad_release(106);
     event("v2", UNREADY, 8, 112, 182);
     event("v2", STOPPING, 1, 290, 290);
-    assert_downs("Updating 100-106, Updating 290-305!; about Updating 100-182 8x");
+    assert_downs("Updating 100-106, Updating 290-305!");
 }
 
 /* The kubelet refuses the second pod, which so has no Event of a start. */
@@ -441,13 +430,13 @@ CASE(a_successful_delete_proves_only_one_deletion)
     assert_int_equal(deletion.at_us, EPOCH_US + 110 * US_PER_S);
 }
 
-CASE(a_window_does_not_span_what_can_be_a_long_scale_down)
+CASE(nothing_is_proven_in_what_can_be_a_long_scale_down)
 {
     ready_pod(500, 0, 502, 505);
     born("now", 500, 502);
     event("old", UNREADY, EVIDENCE_BURST, 100, 340);
     deleted_by_controller(350);
-    assert_downs("; about NotReady 100-340 25x");
+    assert_downs("");
 }
 
 CASE(a_healthy_start_is_no_first_sign_of_a_later_exit)
@@ -455,7 +444,7 @@ CASE(a_healthy_start_is_no_first_sign_of_a_later_exit)
     ready_pod(0, 2000, 2002, 2040);
     born("now", 0, 2);
     event("now", UNREADY, 8, 8, 2035);
-    assert_downs("OOMKilled 2004-2005; about OOMKilled 2000-2040! 8x");
+    assert_downs("OOMKilled 2004-2005");
 }
 
 int main(void)
@@ -464,12 +453,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_exit_lasts_until_a_ready_that_follows_it),
         TEST(a_busy_kubelet_reports_an_exit_late),
-        TEST(a_window_from_a_successors_start_is_no_upper_bound),
+        TEST(failures_in_a_successors_start_prove_no_outage),
         TEST(a_later_ready_can_be_a_kubelets_restart),
         TEST(an_exit_without_a_transition_is_no_outage),
         TEST(a_restart_for_a_new_image_is_an_update),
         TEST(a_slow_start_is_no_outage),
-        TEST(failures_that_fill_their_span_give_only_a_window),
+        TEST(failures_that_fill_their_span_prove_only_its_end),
         TEST(blips_are_no_outage_however_long_they_span),
         TEST(a_count_is_no_duration),
         TEST(a_scale_down_and_up_is_no_outage),
@@ -496,7 +485,7 @@ int main(void)
         TEST(a_taint_evicts_the_pod_that_had_the_name),
         TEST(an_update_with_a_slow_start_is_no_failure),
         TEST(a_successful_delete_proves_only_one_deletion),
-        TEST(a_window_does_not_span_what_can_be_a_long_scale_down),
+        TEST(nothing_is_proven_in_what_can_be_a_long_scale_down),
         TEST(a_healthy_start_is_no_first_sign_of_a_later_exit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
