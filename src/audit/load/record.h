@@ -43,6 +43,11 @@ bool record_has_outcome(const struct journal_operation_record *operation, const 
 cJSON *record_detail(const struct journal_entry *entry);
 
 bool resize_is_of_statefulset(const struct journal_operation_record *record);
+/* Of `neosetctl resize expand`, whatever its object is. */
+bool resize_is_expansion(const struct journal_operation_record *record);
+/* Either of these. Such a resize stores its sizes as "data=1Gi (uid U)", and another process can continue it.
+ * A NeoSet's own resize does neither. */
+bool resize_is_resumable(const struct journal_operation_record *record);
 
 bool kind_is_edit(const char *kind);
 

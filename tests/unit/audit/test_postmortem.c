@@ -989,6 +989,52 @@ static void a_resize_that_cost_pods_is_trouble(void **state)
     EXPECT(listed(history, (struct audit_filter){0}), "2Gi (it lost 2 of 3 pods) ");
 }
 
+static int64_t begin_resize(struct history *history, const char *object, const char *from, const char *to)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"from\":\"%s\",\"to\":\"%s\",\"identity\":\"u\"}", from, to);
+    struct journal_entry entry = {.kind = JOURNAL_BEGIN,
+                                  .action = "resize",
+                                  .object = object,
+                                  .namespace = "prod",
+                                  .name = "db",
+                                  .detail = detail};
+    int64_t part = journal_append(history->fixture.journal, &entry);
+    history_answer(history, JOURNAL_APPLIED, part, history_intent(history, part, "grow-claim", "db", "grow"),
+                   1, 200, NULL);
+    return part;
+}
+
+static void an_expansion_reads_in_plain_words(void **state)
+{
+    struct history *history = *state;
+    history_end(history, begin_resize(history, "StatefulSet", "data=1Gi (uid u)", "data=2Gi,(expand)"),
+                "completed", NULL);
+    history_end(history,
+                begin_resize(history, "PersistentVolumeClaim", "db=1Gi (uid u)", "db=3Gi,(expand; pvc)"),
+                "completed", NULL);
+    EXPECT(markdown(history, (struct audit_filter){.namespace = "prod"}), "data 1Gi → 2Gi, PVCs only",
+           "PVC db 1Gi → 3Gi", "!(uid", "!(expand", "!no recreation");
+    history->audit.look.format = SHEET_CSV;
+    EXPECT(listed(history, (struct audit_filter){0}), "data=1Gi (uid u)", "data=2Gi,(expand)");
+    history->audit.look.format = SHEET_WIDE;
+    EXPECT(listed(history, (struct audit_filter){0}), "data 1Gi ", "data 2Gi, PVCs only", "!(uid");
+}
+
+static void an_expansion_of_a_neoset_is_not_its_own_resize(void **state)
+{
+    struct history *history = *state;
+    int64_t first = begin_resize(history, "NeoSet", "data=1Gi (uid u)", "data=2Gi,(expand)");
+    history_end(history, first, "superseded", NULL);
+    history_end(history, begin_resize(history, "NeoSet", "data=1Gi (uid u)", "data=2Gi,(expand)"),
+                "superseded", NULL);
+    history_end(history, begin_resize(history, "NeoSet", "", "data 2Gi"), "completed", NULL);
+    history_end(history, begin_resize(history, "NeoSet", "data=2Gi (uid u)", "data=3Gi,(expand)"), "failed",
+                "1 of 2 PVCs cannot grow: data-db-1");
+    EXPECT(markdown(history, whole_set), "3 operations");
+    history->audit.look.format = SHEET_SHORT;
+    EXPECT(listed(history, (struct audit_filter){0}), "data 2Gi -> 3Gi, PVCs only (1 of 2 PVCs cannot grow)");
+}
+
 static void a_standby_that_ends_interrupts_nothing(void **state)
 {
     struct history *history = *state;
@@ -2278,6 +2324,8 @@ int main(void)
         TEST(an_unanswered_orphan_delete_is_told_as_done),
         TEST(an_unknown_number_of_ready_pods_is_hatched),
         TEST(a_resize_that_cost_pods_is_trouble),
+        TEST(an_expansion_reads_in_plain_words),
+        TEST(an_expansion_of_a_neoset_is_not_its_own_resize),
         TEST(a_standby_that_ends_interrupts_nothing),
         TEST(the_user_who_fixed_a_render_did_not_break_it),
         TEST(a_problem_does_not_last_through_a_missing_journal),

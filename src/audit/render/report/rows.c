@@ -4,6 +4,7 @@
  * columns are an API (golden tests hold them): new ones go at the end. */
 #include "audit/render/report/rows.h"
 
+#include "audit/join/change.h"
 #include "audit/join/joins.h"
 #include "audit/render/report/columns.h"
 #include "audit/tell/wording.h"
@@ -40,6 +41,8 @@ struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit
 
 void audit_row_done(struct audit_row *row)
 {
+    free(row->from);
+    free(row->to);
     free(STEAL(row->incident));
     free(STEAL(row->message));
     free(STEAL(row->response));
@@ -293,13 +296,12 @@ static bool is_unchanged(const struct journal_operation_record *operation)
 
 char *audit_change_text(const struct journal_operation_record *operation)
 {
+    CLEANUP_FREE char *from = phrase_from(operation), *to = phrase_to(operation);
     if (is_unchanged(operation))
-        return xasprintf("%s, unchanged", operation->go_to);
-    if (!*operation->come_from)
-        return xstrdup(operation->go_to);
-    if (!*operation->go_to)
-        return xasprintf("from %s", operation->come_from);
-    return xasprintf("%s -> %s", operation->come_from, operation->go_to);
+        return xasprintf("%s, unchanged", to);
+    if (!*from)
+        return STEAL(to);
+    return *to ? xasprintf("%s -> %s", from, to) : xasprintf("from %s", from);
 }
 
 const struct audit_sheet audit_operation_sheet = {operation_columns, OP_COLUMNS};
@@ -368,6 +370,18 @@ static void fill_short(const struct audit *audit, const struct whole_operation *
     cells[OP_BY] = cell_text(short_actor(operation->user ?: operation->actor));
 }
 
+static void reword_for_people(const struct whole_operation *operation, struct audit_row *row)
+{
+    free(row->from);
+    free(row->to);
+    row->from = phrase_from(&operation->record);
+    row->to = phrase_to(&operation->record);
+    row->cells[OP_FROM] = cell_text(row->from);
+    row->cells[OP_TO] = cell_text(is_unchanged(&operation->record) ? "unchanged" : row->to);
+    if (json_bool_or(operation->detail, HISTORY_ORPHANS, false))
+        row->cells[OP_TO] = cell_text("pods and PVCs kept");
+}
+
 void audit_row_of_operation(const struct audit *audit, const struct whole_operation *whole,
                             struct audit_row *row)
 {
@@ -385,11 +399,9 @@ void audit_row_of_operation(const struct audit *audit, const struct whole_operat
     cells[OP_NAMESPACE] = cell_text(operation->namespace);
     cells[OP_NAME] = cell_text(operation->name);
     cells[OP_FROM] = cell_text(operation->come_from);
-    bool is_for_people = sheet_is_table(&audit->look);
-    bool says_unchanged = is_for_people && is_unchanged(operation);
-    cells[OP_TO] = cell_text(says_unchanged ? "unchanged" : operation->go_to);
-    if (is_for_people && json_bool_or(whole->detail, HISTORY_ORPHANS, false))
-        cells[OP_TO] = cell_text("pods and PVCs kept");
+    cells[OP_TO] = cell_text(operation->go_to);
+    if (sheet_is_table(&audit->look))
+        reword_for_people(whole, row);
     cells[OP_OUTCOME] = cell_with_tone(cell_text(outcome), audit_tone_of(outcome));
     cells[OP_DURATION] = is_open || !operation_has_duration(whole)
                              ? cell_null()

@@ -31,7 +31,7 @@ struct audit_row {
     char *object; /* "NeoSet/mysql" */
     char *parts;  /* "a1b2:17 c3d4:5" */
     char *change; /* "16.4 -> 16.6" */
-    char *incident, *message, *response;
+    char *from, *to, *incident, *message, *response;
     char outage[BOUND_TEXT_SIZE];
 };
 void audit_row_done(struct audit_row *row);
