@@ -77,7 +77,7 @@ correct_incident_end() {
     sed -i -e 's/10.271129Z/10.271417Z/; s/,36.862884,/,36.863172,/; s/,35.390098,/,35.390386,/' "$scratch/0.10/incidents.csv"
 }
 
-for version in 0.{2..11}; do
+for version in 0.{2..12}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     [ "$version" != 0.9 ] || correct_downtime
     [ "$version" != 0.10 ] || correct_incident_end
