@@ -140,7 +140,7 @@ static const struct plant plants[] = {
     {"any-resource-resized@resize", 13, "a resource that is not listed is resized"},
     {"write-before-decision@resize", 10, "a pod is updated before the status allows it"},
     {"closed-gate-ignored", 24, "a pod whose other gate is closed is a reason to stop a Ready one"},
-    {"stale-gate-trusted", 24, "under RollingUpdate, another gate keeps its verdict over a restart"},
+    {"stale-gate-trusted", 24, "another gate keeps its verdict over a restart"},
     {"taken-back-needs-no-room", 24, "a member that is wanted again is removed during an outage"},
     {"start-interrupted", 24, "a second template stops a member that upgrades its files"},
     {"uncleared-returns-updated", 25, "a member returns updated before its beforeUpdate has succeeded"},

@@ -1,17 +1,8 @@
-# An adopted pod has no readiness gate, so an old kubelet cannot confirm a new tag of the same digest.
+# Under readinessGate: Never, an old kubelet cannot confirm a new tag of the same digest.
 needs behaviours
 
-Given an adopted pod on an old kubelet, with one digest for all tags
-neoset db replicas=1 behaviour=old,same-digest
-wait_until settled db 1
-pod=$(get pod db-0 '{apiVersion, kind, metadata: (.metadata | {name, labels, annotations}), spec: (.spec | del(.readinessGates))}')
-delete neoset db orphan
-wait_until gone neoset db
-delete pod db-0
-wait_until gone pod db-0
-create pod "$pod"
-wait_until pod_ready db-0
-neoset db replicas=1 behaviour=old,same-digest
+Given a pod without the gate on an old kubelet, with one digest for all tags
+neoset db replicas=1 behaviour=old,same-digest updateStrategy.inPlaceUpdateStrategy.readinessGate=Never
 wait_until settled db 1
 assert pod_is db-0 .spec.readinessGates null
 
@@ -26,7 +17,8 @@ wait_until message_says db "db-0 is not recreated.*exceeded quota"
 assert images_are db app:v2
 assert uids_are db "$uids"
 
-When the quota is removed
+When the NeoSet asks for the gate, and the quota is removed
+edit db updateStrategy.inPlaceUpdateStrategy.readinessGate=Always
 delete quota q
 
 Then the pod is recreated with the gate, and the rollout does not fail

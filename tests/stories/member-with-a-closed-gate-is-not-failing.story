@@ -20,4 +20,6 @@ Then its back-off of 40 s ends
 wait_until 20 status_is db 'hooks[0].attempt' 4
 set_gate db-0 True
 edit db "$(hook beforeUpdate "done")"
+wait_until images_are db app:v2
+set_gate db-0 True
 wait_until completed db

@@ -39,6 +39,8 @@ wait_until status_is web currentRevisionProven true
 balancer web-0 True
 balancer web-1 True
 set_image web app:v2
+wait_until images_are web app:v1 app:v2
+balancer web-1 True
 wait_until reports web Ready PartitionReached
 balancer web-0 False
 wait_until status_is web readyReplicas 1

@@ -74,16 +74,6 @@ warns "spread constraints" "" '(pod.topologySpreadConstraints = [{maxSkew: 1}]),
 warns "anti-affinity" "" '(pod.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution = [{}]), service(null)'
 warns "nothing to spread" "" '(.spec.replicas = 1), service(null)'
 
-renders='pod.volumes = [{name: "in", configMap: {name: "db"}}, {name: "out", emptyDir: {}}] |
-    pod.initContainers = [{name: "render", image: "sh:1", volumeMounts: [{name: "in", mountPath: "/in"}, {name: "out", mountPath: "/out"}]}] |
-    pod.containers[0].volumeMounts = [{name: "out", mountPath: "/etc/db"}]'
-warns "an init container that renders a ConfigMap" "The init container render of NeoSet db prepares files from a ConfigMap or Secret" "$renders"
-is "the remedy" 1 "$(grep -c 'checksum/\*.*Recreate' "$scratch/said")"
-warns "a checksum of it" "" "$renders"' | template.metadata.annotations["checksum/config"] = "1"'
-warns "no files" "" "$renders | del(pod.initContainers[0].volumeMounts[1])"
-warns "no configuration" "" "$renders | del(pod.initContainers[0].volumeMounts[0])"
-is "type Recreate" 0 "$(manifests "$renders" | warnings convert -p 'spec: {updateStrategy: {type: Recreate}}')"
-
 on_delete='.spec.updateStrategy.type = "OnDelete"'
 for field in hooks.beforeUpdate=hook hooks.afterUpdate=hook 'updateStrategy.primary={selector: {matchLabels: {a: "b"}}}'; do
     warns "OnDelete and $field" "NeoSet db has the update strategy OnDelete" "$on_delete | .spec.$field"

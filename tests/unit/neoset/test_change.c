@@ -48,6 +48,71 @@ static void each_change_has_a_method(void **state)
     }
 }
 
+static enum change_method method_of(const char *from, const char *to, struct change_input input)
+{
+    struct template_diff diff;
+    template_diff_make(from, to, &diff);
+    input.diff = &diff;
+    CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(&input);
+    template_diff_done(&diff);
+    return change.method;
+}
+
+static void a_hash_or_a_restart_annotation_recreates_the_pod(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *annotation;
+        enum change_method method;
+    } rows[] = {
+        {"\"configchecksum\":\"1\"", CHANGE_RECREATE},
+        {"\"example.com/configHash\":\"1\"", CHANGE_RECREATE},
+        {"\"rollme\":\"x\"", CHANGE_RECREATE},
+        {"\"example.com/restartedAt\":\"now\"", CHANGE_RECREATE},
+        {"\"config\":\"d41d8cd98f00b204e9800998ecf8427e\"", CHANGE_RECREATE},
+        {"\"consul.hashicorp.com/service-tags\":\"blue\"", CHANGE_METADATA},
+        {"\"example.com/commit-hash\":\"0a1b2c3\"", CHANGE_METADATA},
+        {"\"source\":\"da39a3ee5e6b4b0d3255bfef95601890afd80709\"", CHANGE_METADATA},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        CLEANUP_FREE char *to = xasprintf("{\"metadata\":{\"annotations\":{%s}}}", rows[i].annotation);
+        assert_int_equal(method_of("{}", to, (struct change_input){0}), rows[i].method);
+        assert_int_equal(method_of("{}", to, (struct change_input){.lacks_claim = true}), CHANGE_METADATA);
+    }
+}
+
+#define RENDERED(db, exporter)                                                                               \
+    "{\"spec\":{\"volumes\":[{\"name\":\"in\",\"configMap\":{\"name\":\"c\"}},{\"name\":\"out\"}],"          \
+    "\"initContainers\":[{\"name\":\"render\",\"volumeMounts\":[{\"name\":\"in\"},{\"name\":\"out\"}]}],"    \
+    "\"containers\":[{\"name\":\"db\",\"image\":\"" db "\",\"volumeMounts\":[{\"name\":\"out\"}]},"          \
+    "{\"name\":\"exporter\",\"image\":\"" exporter "\",\"volumeMounts\":[{\"name\":\"in\"}]}]}}"
+
+static void a_new_image_gets_new_files_from_its_init_container(void **state)
+{
+    (void)state;
+    static const char old[] = RENDERED("db:1", "ex:1"), new[] = RENDERED("db:2", "ex:1");
+    struct change_input input = {0};
+    assert_int_equal(method_of(old, new, input), CHANGE_RECREATE);
+    assert_int_equal(method_of(old, RENDERED("db:1", "ex:2"), input), CHANGE_RESTART);
+    assert_int_equal(method_of(old, new, (struct change_input){.lacks_claim = true}), CHANGE_RESTART);
+    assert_true(in_place_keep_init(&input.options, "render"));
+    assert_int_equal(method_of(old, new, input), CHANGE_RESTART);
+}
+
+static void a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it(void **state)
+{
+    (void)state;
+    struct change_input inputs[] = {{.lacks_gate = true},
+                                    {.relies_on_foreign_gate = true},
+                                    {.relies_on_foreign_gate = true, .strategy = NEOSET_ROLLING_UPDATE}};
+    for (size_t i = 0; i < ARRAY_SIZE(inputs); i++) {
+        assert_int_equal(method_of(OLD, OLD, inputs[i]), CHANGE_NONE);
+        assert_int_equal(method_of(OLD, TEMPLATE("a", "db:2", ""), inputs[i]), CHANGE_RECREATE);
+        inputs[i].lacks_claim = true;
+        assert_int_equal(method_of(OLD, TEMPLATE("a", "db:2", ""), inputs[i]), CHANGE_RESTART);
+    }
+}
+
 static void every_reason_is_listed(void **state)
 {
     (void)state;
@@ -103,6 +168,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_has_a_method),
+        cmocka_unit_test(a_hash_or_a_restart_annotation_recreates_the_pod),
+        cmocka_unit_test(a_new_image_gets_new_files_from_its_init_container),
+        cmocka_unit_test(a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it),
         cmocka_unit_test(every_reason_is_listed),
         cmocka_unit_test(any_patch_of_the_spec_leaves_service),
         cmocka_unit_test(a_partition_holds_back_the_end_of_the_order),

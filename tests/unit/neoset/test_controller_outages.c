@@ -217,6 +217,8 @@ static void a_rollout_is_not_blamed_for_a_pod_that_was_down_before(void **state)
 {
     struct scene *scene = running_with_gate(state);
     gate_for(scene, "False", 20);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readiness\":\"Containers\"}}}}");
     set_image(scene, "mysql:8.1");
     pass(scene, 30 * US_PER_S);
     assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE action = 'update-in-place' AND name = "

@@ -145,8 +145,7 @@ static void pods_of_a_statefulset_that_left_its_revision_are_adopted_as_they_are
     set_image(scene, "mysql:8.1");
     wait_for(scene, "Completed", "mysql:8.1", 2, 120 * US_PER_S);
     CLEANUP_FREE char *after = uid_at(scene, PODS_PATH, "mysql-0");
-    assert_string_equal(after, first); /* in place, also without the gate */
-    assert_restarts(scene, 2, 1);
+    assert_string_not_equal(after, first); /* it had no readiness gate */
 }
 
 /* The pods are free before their revision is: nobody takes them for strangers meanwhile. */
@@ -200,6 +199,8 @@ static void a_revision_that_cannot_be_updated_holds_no_adoption_back(void **stat
     pass(scene, 60 * US_PER_S);
     assert_true(atoi(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'rejected'")) > 0);
     assert_adopted_without_a_restart(scene, (const char *const[]){first, second});
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessGate\":\"Never\"}}}}");
     set_image(scene, "mysql:8.1");
     wait_for(scene, "Completed", "mysql:8.1", 2, 120 * US_PER_S);
     assert_restarts(scene, 2, 1);

@@ -184,16 +184,16 @@ static void a_claim_that_is_deleted_under_its_pod_is_reported(void **state)
     assert_int_equal(count_events(scene, "ClaimTerminating"), 1);
 }
 
-static void dropping_the_last_mount_of_a_claim_gets_a_warning(void **state)
+static void dropping_the_last_mount_of_every_claim_is_refused(void **state)
 {
     struct scene *scene = *state;
     start_with_claims(scene, CONTAINER("{\"name\":\"data\",\"mountPath\":\"/a\"}"));
     patch_set(scene, CONTAINER("{\"name\":\"data\",\"mountPath\":\"/b\"}"));
     pass(scene, 120 * US_PER_S);
-    assert_int_equal(count_events(scene, "ClaimUnmounted"), 0);
+    assert_int_equal(count_events(scene, "TemplateRefused"), 0);
     patch_set(scene, CONTAINER(""));
     pass(scene, 5 * US_PER_S);
-    assert_int_equal(count_events(scene, "ClaimUnmounted"), 1);
+    assert_int_equal(count_events(scene, "TemplateRefused"), 1);
 }
 
 /* --- departing, missing and unschedulable pods ---------------------------------------------------------- */
@@ -335,7 +335,7 @@ int main(void)
         scene_test(no_pod_starts_on_a_claim_that_a_dead_pod_owns),
         scene_test(retain_reaches_claims_without_a_pod_and_delete_does_not),
         scene_test(a_claim_that_is_deleted_under_its_pod_is_reported),
-        scene_test(dropping_the_last_mount_of_a_claim_gets_a_warning),
+        scene_test(dropping_the_last_mount_of_every_claim_is_refused),
         scene_test(an_update_waits_for_a_pod_that_is_scaled_away),
         scene_test(a_parallel_scale_down_waits_for_an_update),
         scene_test(a_parallel_scale_up_is_no_repair),

@@ -61,10 +61,24 @@ static void random_injected_values_recreate_nothing(void **state)
 {
     struct scene *scene = *state;
     start_idle_set(scene, 2, 1);
-    roll(scene, METADATA("{\"annotations\":{\"hash\":\"1\"}}"));
+    roll(scene, METADATA("{\"annotations\":{\"note\":\"1\"}}"));
     assert_int_equal(made_anew(scene), 0);
     assert_restarts(scene, 2, 0);
     assert_true(count_events(scene, "UpdatedWithoutRestart") > 0);
+}
+
+/* As after the adoption of pods that predate the claim template. Their data is in the pods. */
+static void a_hash_recreates_only_pods_that_have_their_pvcs(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 2, 1);
+    roll(scene, METADATA("{\"annotations\":{\"hash\":\"1\"}}"));
+    assert_int_equal(made_anew(scene), 2);
+    patch_set(scene,
+              "{\"spec\":{\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{"
+              "\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}]}}");
+    roll(scene, METADATA("{\"annotations\":{\"hash\":\"2\"}}"));
+    assert_int_equal(made_anew(scene), 2);
 }
 
 static void a_sidecar_comes_and_goes_with_its_annotation(void **state)
@@ -170,6 +184,7 @@ int main(void)
     use_memory_for_journals();
     const struct CMUnitTest tests[] = {
         webhook_test(random_injected_values_recreate_nothing),
+        webhook_test(a_hash_recreates_only_pods_that_have_their_pvcs),
         webhook_test(a_sidecar_comes_and_goes_with_its_annotation),
         webhook_test(a_restarted_controller_waits_for_the_admission_check),
         scene_test(without_a_dry_run_the_key_decides),

@@ -160,9 +160,11 @@ static void a_ready_that_does_not_follow_the_gate_is_waited_for_ten_seconds(void
     assert_int_equal(fake->counts.patches, 1);
 }
 
-/* As an adopted pod: made by someone else, without our gate. */
+/* As under readinessGate: Never. */
 static void remove_gate(struct fake *fake, const char *name)
 {
+    if (!json_path(fake->set, "spec", "updateStrategy", "inPlaceUpdateStrategy", "readinessGate", NULL))
+        fake_edit(fake, "\"Never\"", "updateStrategy", "inPlaceUpdateStrategy", "readinessGate", NULL);
     cJSON *pod = fake_pod(fake, name);
     json_remove(json_get(pod, "spec"), "readinessGates");
     json_set_str(json_get(pod, "metadata"), "resourceVersion", "7000001");
@@ -177,8 +179,7 @@ static void a_pod_without_the_gate_is_patched_without_a_drain_and_gets_the_recor
     fake_run(fake, 3);
     fake_set_image(fake, "db:2");
     fake_run(fake, 2);
-    assert_non_null(
-        strstr(fake_text(fake, "message"), "keeps receiving traffic, because it was created without the"));
+    assert_non_null(strstr(fake_text(fake, "message"), "db-0 is being updated"));
     assert_true(fake_run_until(fake, "Completed", 60));
     assert_int_equal(fake->counts.drains, 0);
     assert_int_equal(fake->counts.patches, 1);

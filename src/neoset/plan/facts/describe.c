@@ -42,8 +42,7 @@ void explain_slow_start(struct plan *plan, const struct slot *slot, const char *
                 failure, slot->pod->name, plan->set->namespace);
 }
 
-/* A readiness gate cannot be added to an existing pod. So an adopted pod has none, and keeps its traffic
- * during the update. */
+/* An adopted pod that lacks its PVC is not recreated to get the readiness gate, so it keeps its traffic. */
 char *explain_update(const struct plan *plan, const struct slot *slot)
 {
     bool is_unexpected = !slot->pod->has_gate && !plan->spec->no_gate;
