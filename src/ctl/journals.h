@@ -2,8 +2,8 @@
  *
  * The unfinished operations in the user's own journals, each with whether it is this cluster's. All clusters
  * share neosetctl.db. But a journal holds only one open operation and step for each name, so a command uses
- * neosetctl-2.db, and so on, while another cluster's are in its way. A short edit also does so while another
- * command runs. Only reads. */
+ * neosetctl-2.db, and so on, while another cluster's are in its way. A short edit or a resize also does so
+ * while another command runs. Only reads. */
 #pragma once
 
 #include "ctl/cluster.h"
@@ -48,5 +48,6 @@ void ctl_journals_done(struct ctl_journals *journals);
 bool ctl_journals_select(const struct ctl_journals *journals, const struct ctl_unfinished *one,
                          const struct ctl_server *server, const char *name);
 /* The number of the journal for a command on this object, or 0 if all are locked. The journal's lock keeps
- * long commands apart. So an unfinished edit draws only other edits to its journal. */
+ * long commands on one object apart, so for them the journal of its unfinished operation wins even if it is
+ * locked. An unfinished edit draws only other edits to its journal. */
 int ctl_journals_choose(const struct ctl_journals *journals, const struct kube_ref *object, bool is_edit);

@@ -255,18 +255,18 @@ static const struct option_command commands[] = {
                  "only writes are Upgrade and Continue, which change a GitLabCore with your credentials."},
     [INDEX_RESIZE_EXPAND] =
         {.name = "resize expand",
-         .heading = "Expand a StatefulSet's volumes",
-         .arguments = "sts/NAME",
+         .heading = "Expand volumes",
+         .arguments = "sts/NAME | neo/NAME | pvc/NAME...",
          .help = "expand only the PVCs, without a manifest",
-         .more = "For a full disk. Checks each PVC with a server-side dry run, and then raises its request. "
-                 "Never "
-                 "writes to the StatefulSet or a pod, and waits for no Ready pod. If interrupted, rerun the "
-                 "command or run `neosetctl continue`. A rerun with a smaller size lowers a mistyped request "
-                 "that "
-                 "is not met yet.\nThe claim templates keep their sizes, so a new pod's new PVC gets the old "
-                 "size. To update them later, run `neosetctl resize converge`.",
+         .more =
+             "For a full disk. Checks each PVC with a server-side dry run, and then raises its request. "
+             "Writes nothing else, and waits for no Ready pod. If some PVCs cannot be expanded, it expands "
+             "the others and exits with 1. If interrupted, rerun the command or run `neosetctl continue`. A "
+             "rerun with a smaller size lowers a mistyped request that no volume has yet.\nThe claim "
+             "templates keep their sizes, so a new pod's new PVC gets the old size. To update a "
+             "StatefulSet's later, run `neosetctl resize converge`.",
          .arguments_min = 1,
-         .arguments_max = 1},
+         .arguments_max = OPTION_ARGUMENTS_MAX - 2},
     [INDEX_RESIZE_JOB] =
         {.name = "resize job",
          .help = "print a Job that expands volumes before a GitOps apply",
@@ -575,6 +575,7 @@ static const struct option_example examples[] = {
     {"bridge", "Show one namespace, on a fixed port", "neosetctl bridge -n gitlab --port 8090"},
     {"bridge", "Link each row to its postmortem", "neosetctl bridge -A --journal journal.db"},
     {"resize expand", "Give a full disk more room", "neosetctl resize expand sts/db --size 20Gi -n prod"},
+    {"resize expand", "Expand only one PVC", "neosetctl resize expand pvc/data-db-2 --size 20Gi -n prod"},
     {"resize expand", "Expand the PVCs of two claim templates, and wait for their file systems",
      "neosetctl resize expand sts/db --size data=20Gi --size wal=4Gi" OPTION_NEXT_LINE
      "--wait-for-filesystem"},

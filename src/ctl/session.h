@@ -56,6 +56,9 @@ int ctl_session_open_edit(struct ctl_session *ret, struct ctl_server *server, co
  * closes it and opens a new one with this limit. The session may also be zeroed, closed or dry. */
 int ctl_session_use(struct ctl_session *session, struct ctl_server *server, const struct kube_ref *object,
                     struct ctl_limit limit, struct error **err);
+/* The same, but if a command for another object keeps the journal locked, this takes the next one. */
+int ctl_session_use_unlocked(struct ctl_session *session, struct ctl_server *server,
+                             const struct kube_ref *object, struct ctl_limit limit, struct error **err);
 /* The same in the journal with this number. */
 int ctl_session_use_journal(struct ctl_session *session, int journal, struct ctl_server *server,
                             const struct kube_ref *object, struct ctl_limit limit, struct error **err);

@@ -14,6 +14,10 @@
 #define GROWTHS(X)                                                                                           \
     X(DONE, "done", false)                                                                                   \
     X(UNANSWERED, "the storage driver has not started the expansion yet", false)                             \
+    X(BEHIND_NODE,                                                                                           \
+      "the storage driver waits until the node has finished an earlier expansion (a pod must mount the "     \
+      "volume; if this lasts more than five minutes, restart that pod)",                                     \
+      false)                                                                                                 \
     X(CONTROLLER, "the storage driver is expanding the volume", false)                                       \
     X(RESIZING, "the storage driver has not finished (for errors, see `kubectl describe pvc`)", false)       \
     X(NODE,                                                                                                  \
@@ -27,6 +31,7 @@
       "--help`)",                                                                                            \
       false)                                                                                                 \
     X(RETRYING, "the storage driver reported an error and will retry", false)                                \
+    X(ATTACHED, "the storage driver waits for the volume to be detached", false)                             \
     X(NODE_FAILED, "file system resize failed on the node", false)                                           \
     X(INFEASIBLE, "the storage driver cannot provide that size", true)
 
@@ -58,13 +63,15 @@ bool growth_is_provided(enum growth growth);
 bool growth_is_answered(enum growth growth);
 /* The size may yet turn out infeasible: patch no other PVC, and keep the StatefulSet. */
 bool growth_holds_others(enum growth growth);
-/* Whether the file system resize of an earlier request is pending. The external-resizer starts no other
- * expansion until that has finished. */
-bool growth_awaits_earlier(const cJSON *claim);
 /* The error that the storage controller or the node reported, cut to one line, or NULL. It comes from the
  * PVC's conditions, else from its newest VolumeResizeFailed Event of the last few minutes. events may be
  * NULL. The caller frees the text. */
 char *growth_said(const cJSON *claim, const cJSON *events, int64_t now_us);
+/* The message of the PVC's newest VolumeResizeFailed Event, unless that is older than since_us; or NULL.
+ * Borrowed. */
+const char *growth_newest_failure(const cJSON *events, const char *uid, int64_t since_us);
+/* Whether that message says that the driver expands only a detached volume. Accepts NULL. */
+bool growth_needs_detach(const char *message);
 /* When an Event last occurred. */
 int64_t growth_event_us(const cJSON *event);
 /* The PVC's spec.resources.requests.storage, or NULL. */

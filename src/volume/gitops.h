@@ -7,3 +7,6 @@
 
 bool gitops_is_argo_cd(const cJSON *object);
 bool gitops_is_flux(const cJSON *object);
+/* Where the object's own manifest is kept, as in "the values of Helm release db". NULL if no tool is known to
+ * deploy it. The caller frees the text. */
+char *gitops_source(const cJSON *object);

@@ -9,8 +9,9 @@
 #include "ctl/server.h"
 #include "volume/converge/goal.h"
 
-/* A StatefulSet with an unfinished resize. */
+/* An object with an unfinished resize. */
 struct half_resized {
+    enum kube_resource resource; /* a StatefulSet, except for `resize expand` */
     char *namespace, *name;
     struct converge_goal goal; /* from the user's journal; goal.sizes is NULL if that has none */
     char *come_from;
@@ -32,6 +33,9 @@ char *half_resized_text(const struct half_resized *one);
  * because one value of a chart may have set all their sizes. */
 const char *half_resized_why_held(struct ctl_server *server, const struct half_resizes *resizes,
                                   const struct half_resized *one);
+
+/* Whether its object is gone, terminating or recreated. */
+bool half_resized_has_lost_object(struct ctl_server *server, const struct half_resized *one);
 
 /* Searches server->namespace, or all namespaces with -A. With a name, finds that StatefulSet's resize and the
  * others of the same request. */

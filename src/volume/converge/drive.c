@@ -44,6 +44,8 @@ static bool is_in_doubt(const struct drive *drive)
 {
     const struct converge_options *wanted = &drive->options.converge;
     const cJSON *set = drive->snapshot.set;
+    if (converge_resource(wanted) != KUBE_STATEFULSET)
+        return false;
     return drive->options.gateway && set && !kube_object_is_deleting(set) &&
            gateway_is_open(drive->options.gateway, KUBE_STATEFULSET, wanted->namespace, wanted->name);
 }
@@ -51,7 +53,8 @@ static bool is_in_doubt(const struct drive *drive)
 static void settle(struct drive *drive)
 {
     const struct converge_options *wanted = &drive->options.converge;
-    gateway_settle_unwanted(drive->options.gateway, KUBE_STATEFULSET, wanted->namespace, wanted->name);
+    gateway_settle_unwanted(drive->options.gateway, converge_resource(wanted), wanted->namespace,
+                            wanted->name);
     journal_commit(drive->options.journal);
 }
 
@@ -76,8 +79,8 @@ static const char *follow_server_error(struct drive *drive)
     const struct drive_options *options = &drive->options;
     if (!options->gateway)
         return NULL;
-    const char *error = gateway_server_error(options->gateway, KUBE_STATEFULSET, options->converge.namespace,
-                                             options->converge.name);
+    const char *error = gateway_server_error(options->gateway, converge_resource(&options->converge),
+                                             options->converge.namespace, options->converge.name);
     bool is_new = error && !str_equal(error, drive->server_error);
     str_replace(&drive->server_error, error);
     if (is_new && options->retries)
@@ -353,9 +356,9 @@ const char *drive_outcome(const struct drive *drive)
     const struct drive_options *options = &drive->options;
     if (!drive->converge || !options->journal)
         return NULL;
-    const struct journal_open_operation *open =
-        journal_open_operation_find(options->journal, CONVERGE_OPERATION, kube_resource_id(KUBE_STATEFULSET),
-                                    options->converge.namespace, options->converge.name);
+    const struct journal_open_operation *open = journal_open_operation_find(
+        options->journal, CONVERGE_OPERATION, kube_resource_id(converge_resource(&options->converge)),
+        options->converge.namespace, options->converge.name);
     return converge_operation_outcome(drive->converge, open && open->go_to ? open->go_to : "");
 }
 

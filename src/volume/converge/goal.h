@@ -13,6 +13,7 @@ struct converge_goal {
     bool allows_unready;        /* pods need not be ready (a full disk may be why) */
     bool only_expands; /* write only PVCs; `sizes` may then omit claim templates, whose PVCs are left alone */
     bool recovers;     /* undo a failed expansion: requests may be lowered */
+    bool names_claims; /* with only_expands: `sizes` has the names of PVCs, not of claim templates */
 };
 
 /* The caller frees the text. */

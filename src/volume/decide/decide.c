@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/decide/internal.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 #include "volume/decide/ownership.h"
+#include "volume/provisioner.h"
+
+#define NAMED_CLAIMS_KIND "PersistentVolumeClaimList"
 
 /* The state of one decision. */
 struct deciding {
@@ -151,6 +155,42 @@ static void decide_claims(const struct deciding *deciding)
     found.grow = found.terminating = found.lagging = (struct volume_items){0};
 }
 
+/* Adds the PVCs to `refused`, each only for its first reason. remedy is "" if their problems name one. */
+static void refuse_each(struct volume_decision *decision, enum volume_outcome outcome,
+                        struct volume_items *items, const char *remedy)
+{
+    if (decision->refused.count == 0 && items->count > 0)
+        decision->outcome = outcome;
+    for (size_t i = 0; i < items->count;) {
+        if (volume_items_find(&decision->refused, items->items[i].name)) {
+            i++;
+            continue;
+        }
+        struct volume_item *item = volume_items_move(items, i, &decision->refused);
+        CLEANUP_FREE char *problem = item->problem;
+        item->problem = xasprintf("%s%s", problem, remedy);
+    }
+}
+
+static void decide_each_claim(const struct deciding *deciding)
+{
+    struct volume_decision *decision = deciding->decision;
+    CLEANUP_CLAIM_SURVEY struct claim_survey found = {0};
+    survey(deciding, &found);
+    refuse_each(decision, VOLUME_BAD_INPUT, &found.unreadable, "");
+    refuse_each(decision, VOLUME_CLAIM_AMBIGUOUS, &found.ambiguous, "; if it is yours, name it as pvc/NAME");
+    refuse_each(decision, VOLUME_NOT_EXPANDABLE, &found.not_expandable,
+                ". allowVolumeExpansion helps only if the storage driver supports expansion. "
+                "Otherwise " PROVISIONER_REPLACE_ADVICE);
+    refuse_each(decision, VOLUME_NOT_BOUND, &found.not_bound, "");
+    decision->claims = found.grow;
+    decision->terminating = found.terminating;
+    found.grow = found.terminating = (struct volume_items){0};
+    size_t count = (size_t)cJSON_GetArraySize(deciding->input->claims);
+    if (decision->refused.count == 0 || decision->refused.count < count)
+        decision->outcome = VOLUME_GROW;
+}
+
 /* A new StatefulSet reuses existing PVCs, which may be smaller than its templates. */
 static void find_lagging(struct deciding *deciding)
 {
@@ -190,40 +230,62 @@ void volume_decide_claims(const struct volume_input *input, struct volume_decisi
     volume_templates_done(&deciding.declared);
 }
 
-static void decide_statefulset(const struct volume_input *input, bool are_all_raised,
-                               struct volume_decision *ret)
+/* Whether the templates differ at most in larger sizes. Otherwise it refuses. */
+static bool are_templates_valid(struct deciding *deciding)
+{
+    return !is_bad_input(deciding) && !are_other_templates(deciding) && !are_templates_changed(deciding) &&
+           !is_shrink(deciding);
+}
+
+void volume_decide(const struct volume_input *input, struct volume_decision *ret)
 {
     struct volume_input own = *input;
     struct deciding deciding = begin(&own, ret);
-    deciding.are_all_raised = are_all_raised;
     const cJSON *set = input->live ? input->live : input->desired;
     CLEANUP_JSON cJSON *claims = volume_own_claims(set, input->claims, input->pods, &ret->skipped);
     own.claims = claims;
     volume_find_unprotected(set, input->claims, claims, &ret->unprotected);
     if (is_created(&deciding))
         find_lagging(&deciding);
-    else if (!is_bad_input(&deciding) && !are_other_templates(&deciding) &&
-             !are_templates_changed(&deciding) && !is_shrink(&deciding))
+    else if (are_templates_valid(&deciding))
         decide_claims(&deciding);
     volume_templates_done(&deciding.declared);
     volume_templates_done(&deciding.live);
 }
 
-void volume_decide(const struct volume_input *input, struct volume_decision *ret)
-{
-    decide_statefulset(input, false, ret);
-}
-
 void volume_decide_expansion(const struct volume_input *input, struct volume_decision *ret)
 {
     PRE(input->live);
-    decide_statefulset(input, true, ret);
-    if (ret->outcome == VOLUME_NOTHING)
-        ret->outcome = VOLUME_GROW;
-    ret->recreate = false;
-    /* Neither list matters while the StatefulSet stays as it is. */
-    volume_items_done(&ret->grown);
-    volume_items_done(&ret->unprotected);
+    struct volume_input own = *input;
+    struct deciding deciding = begin(&own, ret);
+    deciding.are_all_raised = true;
+    CLEANUP_JSON cJSON *claims = volume_own_claims(input->live, input->claims, input->pods, &ret->skipped);
+    own.claims = claims;
+    if (are_templates_valid(&deciding))
+        decide_each_claim(&deciding);
+    volume_templates_done(&deciding.declared);
+    volume_templates_done(&deciding.live);
+}
+
+cJSON *volume_named_claims(const cJSON *workload, const char *sizes)
+{
+    cJSON *templates = json_new_array();
+    CLEANUP_FREE char *words = xstrdup(sizes);
+    for (char *rest = words; rest;) {
+        char *size = strsep(&rest, ",");
+        const char *name = strsep(&size, "=");
+        json_append_item(templates,
+                         json_make("{metadata: {name: %s}, spec: {resources: {requests: {storage: %s}}}}",
+                                   name, size ?: ""));
+    }
+    return json_make("{kind: %s, metadata: {name: %s, namespace: %s}, spec: {volumeClaimTemplates: %p}}",
+                     NAMED_CLAIMS_KIND, kube_object_name(workload) ?: "",
+                     kube_object_namespace(workload) ?: "", templates);
+}
+
+bool volume_names_claims(const cJSON *desired)
+{
+    return str_equal(json_str(desired, "kind"), NAMED_CLAIMS_KIND);
 }
 
 void volume_decision_done(struct volume_decision *decision)

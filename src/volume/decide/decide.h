@@ -79,14 +79,21 @@ struct volume_input {
         others; /* the namespace's StatefulSets, with or without this one and with or without spec; or NULL */
     const cJSON *pods;    /* the namespace's pods, to see which PVCs they mount; or NULL */
     const cJSON *classes; /* StorageClasses; if NULL, only a PVC without a class is refused */
+    const cJSON *events;  /* of failed expansions; or NULL. Only sizes_progress_make() reads them */
 };
 
 /* Linear in the number of PVCs, apart from sorting their names. */
 void volume_decide(const struct volume_input *input, struct volume_decision *ret);
 /* The same rules for `resize expand`, which keeps the claim templates. So nothing is recreated, and the PVCs
- * of an unchanged template are expanded too. Unless it refuses, the outcome is GROW, even with no PVC to
- * expand. */
+ * of an unchanged template are expanded too. Each PVC stands on its own: `claims` lists those that can be
+ * expanded, and `refused` all others, with their remedies. The outcome is GROW, even with no PVC to expand,
+ * unless the sizes are refused or every PVC is. */
 void volume_decide_expansion(const struct volume_input *input, struct volume_decision *ret);
+/* Stands in for the manifest when a user names the PVCs. Each has a claim template of its own name, and needs
+ * no proof that it is the workload's. sizes is as in "data-db-0=2Gi,data-db-2=2Gi". The caller frees it. */
+cJSON *volume_named_claims(const cJSON *workload, const char *sizes);
+/* Whether it is a result of that. */
+bool volume_names_claims(const cJSON *desired);
 /* For a NeoSet, whose templates are mutable: ignores `live` and recreates nothing. `claims` lists the PVCs
  * that can be expanded, even if others cannot. The outcome is the first reason why one cannot, and `refused`
  * lists the PVCs with that reason. Without such a reason the outcome is GROW or NOTHING. */
@@ -115,6 +122,8 @@ bool volume_outcome_is_refused(enum volume_outcome outcome);
 char *volume_decision_text(const struct volume_decision *decision);
 /* The same without the set's name. */
 char *volume_decision_words(const struct volume_decision *decision);
+/* Names each PVC that volume_decide_expansion() has refused; NULL if there is none. The caller frees it. */
+char *volume_decision_refused_text(const struct volume_decision *decision);
 /* Names each skipped PVC and the reason; NULL if there is none. The caller frees it. */
 char *volume_decision_skipped_text(const struct volume_decision *decision);
 /* The same for the PVCs that are smaller than an unchanged template, with the remedy. */
@@ -129,5 +138,9 @@ cJSON *volume_decision_json(const struct volume_decision *decision);
 
 /* Adds an item that has only a name. The pointer is valid until the next call. */
 struct volume_item *volume_items_add(struct volume_items *items, const char *name);
+/* Moves from->items[index] to the end of `to`, which may be the same list, and returns it. */
+struct volume_item *volume_items_move(struct volume_items *from, size_t index, struct volume_items *to);
+/* NULL if no item has this name. */
+const struct volume_item *volume_items_find(const struct volume_items *items, const char *name);
 /* By name. */
 void volume_items_sort(struct volume_items *items);

@@ -291,14 +291,16 @@ static void a_growth_that_failed_is_led_back(void **state)
 }
 
 /* Nothing but an Event of the claim says that the pool is full: while it is waited for, and in the end. */
-static void what_the_resizer_says_is_shown_while_it_is_waited_for(void **state)
+static void a_full_pool_stops_the_resize_at_its_first_pvc(void **state)
 {
     struct stage *stage = *state;
     wait_for_old_pods();
     stage_write(stage, "PATCH", CLASSES "/std",
                 "{'metadata':{'annotations':{'kubesim.neo.io/resizer':'pool-full'}}}");
-    expect_resize_timeout(stage, "converge", "ResourceExhausted desc = pool is full",
-                          "ResourceExhausted desc = pool is full; nothing is lost");
+    expect_resize(stage, "converge", IN_TIME, 1, "PVC data-db-0: 1Gi -> 2Gi", "data-db-0 stays stuck");
+    expect_resize(stage, "converge", IN_TIME, 1, "", "data-db-0 stays stuck");
+    CLEANUP_JSON cJSON *second = stage_get(stage, CLAIMS "/data-db-1");
+    assert_string_equal(json_path_str(second, "spec", "resources", "requests", "storage", NULL), "1Gi");
 }
 
 /* Two pods are held on the version before. */
@@ -616,7 +618,7 @@ int main(int argc, char **argv)
         SCENE(on_ctrl_c_it_says_how_to_go_on, setup),
         SCENE(an_abandoned_set_is_made_again_by_the_controller, setup_with_definition),
         SCENE(a_growth_that_failed_is_led_back, setup),
-        SCENE(what_the_resizer_says_is_shown_while_it_is_waited_for, setup),
+        SCENE(a_full_pool_stops_the_resize_at_its_first_pvc, setup),
         SCENE(a_canary_stays_one, setup),
         SCENE(a_new_image_is_for_the_next_apply, setup),
         SCENE(apply_leaves_a_new_image_behind_its_partition, setup),

@@ -15,7 +15,8 @@
 
 struct resize_row {
     const char *name;
-    /* Merge patches by the name of a PVC or pod, or for `set`, `manifest`, `revision`, `backup` or `quota`.
+    /* Merge patches by the name of a PVC or pod, or for `set`, `manifest`, `revision`, `backup`, `quota` or
+     * `events`.
      */
     const char *cluster;
     struct converge_options options;
@@ -31,7 +32,6 @@ struct resize_row {
     enum error_code code;
     const char *says, *warns;       /* patterns for the last message, if it matters, and for all warnings */
     const char *backup_annotations; /* if they matter */
-    const char *reads_events_of;    /* if it matters; "" for none */
 };
 
 struct resize_run {
@@ -54,6 +54,12 @@ static inline void change_in_list(struct scene *scene, const cJSON *patch)
         json_delete(cJSON_DetachItemViaPointer(list, named(list, patch->string)));
 }
 
+static inline void set_events(struct scene *scene, const cJSON *events)
+{
+    json_delete(scene->events);
+    scene->events = json_copy(events);
+}
+
 static inline void change_cluster(struct scene *scene, const char *changes)
 {
     CLEANUP_FREE char *text = xasprintf("{%s}", changes);
@@ -74,6 +80,8 @@ static inline void change_cluster(struct scene *scene, const char *changes)
             json_append_item(scene->revisions, json_copy(patch));
         else if (str_equal(patch->string, "quota"))
             json_append_item(scene->quotas, json_copy(patch));
+        else if (str_equal(patch->string, "events"))
+            set_events(scene, patch);
         else
             change_in_list(scene, patch);
     }
@@ -203,7 +211,6 @@ static inline void expect_result(struct resize_run *run)
     for (const char *warning = NULL; (warning = converge_next_warning(scene->converge)) != NULL;)
         buf_add_text(&warnings, warning);
     row_expect_text(row->name, buf_text(&warnings), row->warns ?: "");
-    row_expect_text(row->name, converge_asks_about(scene->converge) ?: "", row->reads_events_of ?: "*");
 }
 
 static inline void run_resize(const struct resize_row *row)

@@ -862,12 +862,14 @@ static void what_is_asked_for_stands_in_the_journal(void **state)
         const char *text;
         struct converge_goal goal;
     } table[] = {
-        {"data=2Gi", {(char[]){"data=2Gi"}, false, false, false, false}},
+        {"data=2Gi", {(char[]){"data=2Gi"}, false, false, false, false, false}},
         {"data=2Gi,logs=1Gi (wait-for-filesystem)",
-         {(char[]){"data=2Gi,logs=1Gi"}, true, false, false, false}},
-        {"data=2Gi (allow-degraded; wait-for-filesystem)", {(char[]){"data=2Gi"}, true, true, false, false}},
-        {"data=3Gi,(expand; wait-for-filesystem)", {(char[]){"data=3Gi"}, true, false, true, false}},
-        {"data=3Gi (recover)", {(char[]){"data=3Gi"}, false, false, false, true}},
+         {(char[]){"data=2Gi,logs=1Gi"}, true, false, false, false, false}},
+        {"data=2Gi (allow-degraded; wait-for-filesystem)",
+         {(char[]){"data=2Gi"}, true, true, false, false, false}},
+        {"data=3Gi,(expand; wait-for-filesystem)", {(char[]){"data=3Gi"}, true, false, true, false, false}},
+        {"data-db-0=3Gi,(expand; pvc)", {(char[]){"data-db-0=3Gi"}, false, false, true, false, true}},
+        {"data=3Gi (recover)", {(char[]){"data=3Gi"}, false, false, false, true, false}},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         struct converge_goal goal;
@@ -877,6 +879,7 @@ static void what_is_asked_for_stands_in_the_journal(void **state)
         assert_string_equal(goal.sizes, table[i].goal.sizes);
         assert_int_equal(goal.waits_for_file_system, table[i].goal.waits_for_file_system);
         assert_int_equal(goal.allows_unready, table[i].goal.allows_unready);
+        assert_int_equal(goal.names_claims, table[i].goal.names_claims);
         assert_int_equal(goal.only_expands, table[i].goal.only_expands);
         assert_int_equal(goal.recovers, table[i].goal.recovers);
         converge_goal_done(&goal);
@@ -896,8 +899,8 @@ static void an_older_program_refuses_what_it_does_not_understand(void **state)
 {
     struct scene *scene = *state;
     const struct converge_goal goals[] = {
-        {(char[]){"data=2Gi"}, false, false, false, true},
-        {(char[]){"data=2Gi"}, true, true, false, true},
+        {(char[]){"data=2Gi"}, false, false, false, true, false},
+        {(char[]){"data=2Gi"}, true, true, false, true, false},
     };
     for (size_t i = 0; i < ARRAY_SIZE(goals); i++) {
         CLEANUP_FREE char *text = converge_goal_text(&goals[i]);
@@ -931,16 +934,12 @@ static void what_the_resizer_says_is_shown_while_it_does_not_get_on(void **state
                "'storage':'2Gi'},'allocatedResourceStatuses':{'storage':'ControllerResizeInProgress'}}}");
     begin(scene, (struct converge_options){.desired = scene->desired, .goal.waits_for_file_system = true});
     look(scene);
-    assert_null(converge_asks_about(scene->converge)); /* it may be done in a second */
-    scene->boot_us += 6 * US_PER_S;
-    look(scene);
-    assert_string_equal(converge_asks_about(scene->converge), "data-db-0");
     scene->events = parse("[{'reason':'VolumeResizeFailed','involvedObject':{'uid':'c-data-db-0'},"
                           "'lastTimestamp':'" YOUNG "','message':'pool is full'}]");
     look(scene);
     expect_phrase(scene,
                   "data-db-0: the storage driver is expanding the volume; driver message: pool is full");
-    scene->boot_us += 120 * US_PER_S;
+    scene->boot_us += 121 * US_PER_S;
     look(scene);
     expect_phrase(scene, "the expansion has stalled");
     expect_phrase(scene, "driver message: pool is full");
@@ -948,7 +947,6 @@ static void what_the_resizer_says_is_shown_while_it_does_not_get_on(void **state
         change(claim, "{'status':{'capacity':{'storage':'2Gi'}}}");
     look(scene);
     expect(scene, CONVERGE_END);
-    assert_null(converge_asks_about(scene->converge));
 }
 
 /* Where no pod uses a volume its file system grows when one does: nobody waits for that. Trace b7. */

@@ -115,10 +115,8 @@ TABLE(an_obstacle_stops_the_expansion_at_the_first_pvc)
         {"infeasible", PVC(0, INFEASIBLE("2Gi")), FAILS("infeasible: PVC data-db-0*")},
         {"the same, for a GitLabCore", PVC(0, INFEASIBLE("2Gi")), CONTROLLER, FAILS("*data-db-0*")},
         {"a silent driver", PVC(0, REQUESTS("2Gi")), .actions = "wait 30s; " EXPAND_ONE(1) RECREATE},
-        {"the driver retries", PVC(0, WITH_CONDITION("2Gi", "ControllerResizeError")), .actions = "wait; ",
-         .reads_events_of = ""},
-        {"it may be retrying", PVC(0, WITH_CONDITION("2Gi", "Resizing")), .actions = "wait; ",
-         .reads_events_of = "data-db-0"},
+        {"the driver retries", PVC(0, WITH_CONDITION("2Gi", "ControllerResizeError")), .actions = "wait; "},
+        {"it may be retrying", PVC(0, WITH_CONDITION("2Gi", "Resizing")), .actions = "wait; "},
         {"a plan does not wait", PVC(0, WITH_CONDITION("2Gi", "Resizing")), MODE(PLAN),
          .actions = "check; try data-db-1; "},
         {"another StatefulSet is checked again", .after = "data-db-0 to 2Gi",
@@ -170,7 +168,7 @@ TABLE(the_wait_for_file_systems_succeeds_only_when_every_pvc_has_the_size)
         {"they grow", FILE_SYSTEM, .after = "wait 9s", .then = BOTH_PVCS(HAS("2Gi")),
          .actions = EXPAND RECREATE "wait 9s; ", .says = "*PVCs resized, recreated" SAME_PODS},
         {"one waits", RESIZED(HAS("2Gi"), ON_NODE("2Gi")), FILE_SYSTEM, .actions = "wait; ",
-         .says = "PVC data-db-1 has not*", .reads_events_of = "data-db-1"},
+         .says = "PVC data-db-1 has not*"},
         {"two wait", RESIZED(ON_NODE("2Gi"), ON_NODE("2Gi")), FILE_SYSTEM, .actions = "wait; ",
          .says = "2 PVCs have not*"},
         {"infeasible", RESIZED(ON_NODE("2Gi"), INFEASIBLE("2Gi")), FILE_SYSTEM, FAILS("infeasible*")},
@@ -389,10 +387,15 @@ TABLE(only_a_controller_waits_for_the_pvc_of_a_new_pod)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
-#define ONLY(sizes) .options.goal.only_expands = true, GOAL(sizes)
+#define ONLY(sizes) .options.goal.only_expands = true, .options.expanded = KUBE_STATEFULSET, GOAL(sizes)
 #define RESUMED .options.come_from = "data=1Gi (uid u1-abcdefgh)"
 #define TRY_PVCS "try data-db-0; try data-db-1; "
 #define EXPAND_PVCS TRY_PVCS "data-db-0 to 2Gi; data-db-1 to 2Gi; "
+#define EXPAND_PVC(ordinal) "try data-db-" #ordinal "; data-db-" #ordinal " to 2Gi; "
+#define NEEDS_DETACH                                                                                         \
+    REQUESTS("2Gi")                                                                                          \
+    "status: {allocatedResources: {storage: 2Gi}, conditions: [{type: ControllerResizeError, status: "       \
+    "'True', message: 'rpc error: code = FailedPrecondition desc = in use'}]}"
 #define BEHIND_EARLIER                                                                                       \
     BOTH_PVCS(REQUESTS("2Gi") "status: {allocatedResources: {storage: 1500Mi}, allocatedResourceStatuses: "  \
                               "{storage: NodeResizePending}}")
@@ -438,20 +441,38 @@ TABLE(resize_expand_writes_only_pvcs)
         {"no replicas, and an earlier expansion",
          NO_MANIFEST SET("spec: {replicas: 0}") BEHIND_EARLIER "db-0: null, db-1: null", ONLY("data=2Gi"),
          FILE_SYSTEM, .actions = "wait; ",
-         .says = "*needs a pod that mounts the volume: scale the StatefulSet up"},
+         .says = "*needs a pod that mounts the volume: scale the workload up"},
         {"the same, with pods", NO_MANIFEST BEHIND_EARLIER, ONLY("data=2Gi"), FILE_SYSTEM,
-         .actions = "wait; ", .says = "*the expansion has not started*"},
+         .actions = "wait; ", .says = "*waits until the node has finished an earlier expansion*"},
         {"less is declared", NO_MANIFEST SET(DECLARES("1500Mi")), ONLY("data=2Gi"), .actions = EXPAND_PVCS,
          .says = "*declares are unchanged*deploy it*"},
         {"infeasible", NO_MANIFEST PVC(0, INFEASIBLE("2Gi")), ONLY("data=2Gi"),
          FAILS("*resize expand` again*")},
         {"mistyped", NO_MANIFEST PVC(0, INFEASIBLE("2Ti") BY_US), ONLY("data=2Gi"), .actions = EXPAND_PVCS},
         {"mistyped, before Kubernetes 1.32", NO_MANIFEST PVC(0, INFEASIBLE("2Ti") BY_US), ONLY("data=2Gi"),
-         .rejected = "try data-db-0", .actions = "try data-db-0; ", FAILS("*refuses to lower*")},
+         .rejected = "try data-db-0", .actions = "try data-db-0; " EXPAND_PVC(1),
+         FAILS("*refuses to lower*")},
         {"mistyped by another client", NO_MANIFEST PVC(0, INFEASIBLE("2Ti")), ONLY("data=2Gi"),
-         FAILS("*kubectl patch pvc data-db-0*2Gi*")},
+         .actions = EXPAND_PVCS},
         {"an older goal lowers nothing", NO_MANIFEST PVC(0, INFEASIBLE("2Ti") BY_US), ONLY("data=2Gi"),
-         RESUMED, FAILS("infeasible*")},
+         RESUMED, .actions = EXPAND_PVC(1), FAILS("*data-db-0 requests 2Ti, which is infeasible*again*")},
+        {"a colleague's larger size has reached a volume",
+         NO_MANIFEST PVC(0, HAS("20Gi")) PVC(1, REQUESTS("20Gi") BY_US), ONLY("data=2Gi"),
+         .says = "*data-db-0 keeps its 20Gi*data-db-1 still requests 20Gi*"},
+        {"smaller PVCs grow all the same", NO_MANIFEST PVC(0, HAS("20Gi")) PVC(2, REQUESTS("20Gi") BY_US),
+         ONLY("data=2Gi"), .actions = EXPAND_PVC(1)},
+        {"the driver waits for a detach", NO_MANIFEST PVC(0, NEEDS_DETACH), ONLY("data=2Gi"),
+         .actions = "wait; ",
+         .says = "PVC data-db-0: the storage driver waits for the volume to be detached*scale the workload "
+                 "to 0*"},
+        {"Helm deploys a PVC", NO_MANIFEST PVC(0, ANNOTATED("meta.helm.sh/release-name: shop")),
+         ONLY("data=2Gi"), .actions = EXPAND_PVCS,
+         .says = "*set the size of PVC data-db-0 to 2Gi in *Helm release shop, because*"},
+        {"Argo CD does, in a plan", NO_MANIFEST PVC(1, ANNOTATED("argocd.argoproj.io/tracking-id: a")),
+         ONLY("data=2Gi"), MODE(PLAN), .actions = TRY_PVCS, .says = "*PVC data-db-1 to 2Gi in *Argo CD*"},
+        {"a label from the claim template",
+         NO_MANIFEST BOTH_PVCS("metadata: {labels: {app.kubernetes.io/managed-by: Helm}}"), ONLY("data=2Gi"),
+         MODE(PLAN), .actions = TRY_PVCS, .says = "*2 PVCs to expand"},
         {"resumed", NO_MANIFEST PVC(0, HAS("2Gi")), ONLY("data=2Gi"), RESUMED,
          .actions = "try data-db-1; data-db-1 to 2Gi; "},
         {"resumed after a recreation", NO_MANIFEST, ONLY(NULL), RESUMED, .says = "*was recreated*"},
@@ -463,11 +484,129 @@ TABLE(resize_expand_writes_only_pvcs)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
+#define OLD_CLASS "spec: {storageClassName: old}"
+
+TABLE(each_pvc_of_an_expansion_stands_on_its_own)
+{
+    static const struct resize_row rows[] = {
+        {"one is Pending", NO_MANIFEST PVC(2, PENDING), ONLY("data=2Gi"), .actions = EXPAND_PVCS,
+         FAILS("*1 PVC cannot be expanded: data-db-2 1Gi -> 2Gi: is Pending: wait*the other PVCs request*")},
+        {"each is listed once, also in a plan", NO_MANIFEST PVC(2, PENDING) PVC(3, OLD_CLASS "," PENDING),
+         ONLY("data=2Gi"), MODE(PLAN), .actions = TRY_PVCS,
+         FAILS(
+             "*2 PVCs cannot be expanded: data-db-3*old does not exist*replace*data-db-2*2 PVCs to expand")},
+        {"the others are done", NO_MANIFEST BOTH_PVCS(HAS("2Gi")) PVC(2, OLD_CLASS), ONLY("data=2Gi"),
+         FAILS("*data-db-2*the other PVCs already have*")},
+        {"none can grow", NO_MANIFEST BOTH_PVCS(OLD_CLASS), ONLY("data=2Gi"),
+         REFUSES("*data-db-0*data-db-1*")},
+        {"a dry run fails", NO_MANIFEST, ONLY("data=2Gi"), .rejected = "try data-db-0",
+         .actions = "try data-db-0; " EXPAND_PVC(1),
+         FAILS("*data-db-0 1Gi -> 2Gi: the API server rejected*")},
+        {"a smaller size is infeasible for one", NO_MANIFEST PVC(0, INFEASIBLE("1500Mi")), ONLY("data=2Gi"),
+         .actions = "try data-db-1; try data-db-0; data-db-1 to 2Gi; data-db-0 to 2Gi; "},
+        {"one has the size, and an infeasible request",
+         NO_MANIFEST PVC(
+             0, REQUESTS("2Ti") "status: {capacity: {storage: 2Gi}, allocatedResources: {storage: 2Ti}, "
+                                "allocatedResourceStatuses: {storage: ControllerResizeInfeasible}}"),
+         ONLY("data=2Gi"), .actions = EXPAND_PVC(1)},
+        {"the driver retries another size",
+         NO_MANIFEST PVC(0, WITH_CONDITION("9Gi", "ControllerResizeError")), ONLY("data=2Gi"),
+         .actions = EXPAND_PVC(1)},
+        {"a quota has room for one", NO_MANIFEST QUOTA("3Gi") PVC(2, PENDING), ONLY("data=2Gi"),
+         .actions = TRY_PVCS, FAILS("*nothing was written*pvc/NAME")},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define NAMED(sizes) ONLY(sizes), .options.goal.names_claims = true
+
+TABLE(a_named_pvc_is_expanded_alone)
+{
+    static const struct resize_row rows[] = {
+        {"one",
+         NO_MANIFEST QUOTA("3Gi")
+             POD(1, "spec: {volumes: [{persistentVolumeClaim: {claimName: data-db-1}}]}"),
+         NAMED("data-db-1=2Gi"), .actions = EXPAND_PVC(1),
+         .says = "the PVCs request at least 2Gi, and 1 of them is still expanding*waits for that)"},
+        {"without proof that it is the set's", NO_MANIFEST PVC(7, "metadata: {labels: null}"),
+         NAMED("data-db-7=2Gi"), .actions = EXPAND_PVC(7)},
+        {"any name", NO_MANIFEST "uploads: {}", NAMED("uploads=2Gi"),
+         .says = "*no pod uses grows when it is next mounted", .actions = "try uploads; uploads to 2Gi; "},
+        {"it is Pending", NO_MANIFEST "uploads: {" PENDING "}", NAMED("uploads=2Gi"), FAILS("*is Pending*")},
+        {"one is gone", NO_MANIFEST, NAMED("data-db-1=2Gi,data-db-9=2Gi"), .actions = EXPAND_PVC(1),
+         FAILS("*data-db-9 is terminating or gone*")},
+        {"its size is mistyped", NO_MANIFEST PVC(1, REQUESTS("2Ti") BY_US), NAMED("data-db-1=2Gi"),
+         .actions = EXPAND_PVC(1)},
+        {"another volume has that size", NO_MANIFEST PVC(0, HAS("20Gi")) PVC(1, REQUESTS("20Gi") BY_US),
+         NAMED("data-db-1=2Gi"), .says = "*still requests 20Gi*"},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define AT_DRIVER(request, size)                                                                             \
+    PVC(0, REQUESTS(request) BY_US                                                                           \
+        "status: {allocatedResources: {storage: " size "}, "                                                 \
+        "allocatedResourceStatuses: {storage: ControllerResizeInProgress}, conditions: [{type: Resizing, "   \
+        "status: 'True', lastTransitionTime: '" YOUNG "'}]}")
+#define FAILED_WITH(code, time)                                                                              \
+    "events: [{reason: VolumeResizeFailed, involvedObject: {uid: c-data-db-0}, lastTimestamp: '" time "', "  \
+    "message: 'rpc error: code = " code " desc = no'}],"
+#define FULL_POOL(request, size) AT_DRIVER(request, size) FAILED_WITH("ResourceExhausted", YOUNG)
+#define HOLDS_OTHERS FAILS("*PVC data-db-0 stays stuck until its storage pool has room for 2Gi*pvc/NAME*")
+
+TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
+{
+    static const struct resize_row rows[] = {
+        {"resize expand", NO_MANIFEST, ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
+         .then = FULL_POOL("2Gi", "2Gi"), .actions = TRY_PVCS "data-db-0 to 2Gi; ", HOLDS_OTHERS},
+        {"a rerun", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), ONLY("data=2Gi"), HOLDS_OTHERS},
+        {"a larger size", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), ONLY("data=3Gi"), HOLDS_OTHERS},
+        {"resize converge", FULL_POOL("2Gi", "2Gi"), HOLDS_OTHERS},
+        {"a GitLabCore", FULL_POOL("2Gi", "2Gi"), CONTROLLER, HOLDS_OTHERS},
+        {"its recovery", FULL_POOL("2Gi", "2Gi"), CONTROLLER, RECOVER, HOLDS_OTHERS},
+        {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) FULL_POOL("2Gi", "2Gi"), MODE(DECLARED),
+         CONTROLLER, .says = "data-db-0 stays stuck*pvc/NAME*"},
+        {"the wait for the file systems", SET(TEMPLATE("2Gi")) FULL_POOL("2Gi", "2Gi") PVC(1, HAS("2Gi")),
+         FILE_SYSTEM, HOLDS_OTHERS},
+        {"before Kubernetes 1.32",
+         PVC(0, WITH_CONDITION("2Gi", "Resizing")) FAILED_WITH("ResourceExhausted", YOUNG), HOLDS_OTHERS},
+        {"a named PVC", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), NAMED("data-db-1=2Gi"),
+         .actions = EXPAND_PVC(1)},
+        {"a timeout", NO_MANIFEST AT_DRIVER("2Gi", "2Gi") FAILED_WITH("DeadlineExceeded", YOUNG),
+         ONLY("data=2Gi"), .actions = "wait 30s; " EXPAND_PVC(1)},
+        {"Events cannot be listed", NO_MANIFEST AT_DRIVER("2Gi", "2Gi"), ONLY("data=2Gi"),
+         .actions = "wait 30s; " EXPAND_PVC(1)},
+        {"an earlier expansion's Event",
+         NO_MANIFEST AT_DRIVER("2Gi", "2Gi") FAILED_WITH("ResourceExhausted", OLD), ONLY("data=2Gi"),
+         .actions = "wait 30s; " EXPAND_PVC(1)},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define STAYS_STUCK FAILS("*data-db-0 stays stuck until its storage pool has room for 2Ti*")
+
+TABLE(the_corrected_size_reaches_the_others)
+{
+    static const struct resize_row rows[] = {
+        {"resize expand", NO_MANIFEST FULL_POOL("2Ti", "2Ti"), ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
+         .then = FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_PVCS, STAYS_STUCK},
+        {"resize converge recreates nothing", FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_ONE(1), STAYS_STUCK},
+        {"a recovery lowers the template", SET(TEMPLATE("2Ti")) FULL_POOL("2Gi", "2Ti") PVC(1, HAS("2Gi")),
+         RECOVER, .actions = "check; " RECREATE},
+        {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) FULL_POOL("2Gi", "2Ti"), MODE(DECLARED),
+         CONTROLLER, .actions = EXPAND_PVC(1), .says = "data-db-0 stays stuck*"},
+        {"the wait for the file systems", SET(TEMPLATE("2Gi")) FULL_POOL("2Gi", "2Ti") PVC(1, HAS("2Gi")),
+         FILE_SYSTEM, STAYS_STUCK},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
 static void an_infeasible_resize_expand_is_not_resumed(void **state)
 {
     struct scene *scene = *state;
     change_cluster(scene, PVC(0, INFEASIBLE("2Gi")));
-    begin(scene, (struct converge_options){.goal = {.sizes = (char *)"data=2Gi", .only_expands = true}});
+    begin(scene, (struct converge_options){.goal = {.sizes = (char *)"data=2Gi", .only_expands = true},
+                                           .expanded = KUBE_STATEFULSET});
     look(scene);
     expect_end(scene, ERROR_FAILED, "infeasible");
     assert_string_equal(converge_operation_outcome(scene->converge, "data=2Gi,(expand)"), "failed");
@@ -665,6 +804,10 @@ int main(void)
         RULE(a_pod_whose_patch_was_rejected_is_checked_after_the_20_seconds_too),
         cmocka_unit_test(only_a_controller_waits_for_the_pvc_of_a_new_pod),
         cmocka_unit_test(resize_expand_writes_only_pvcs),
+        cmocka_unit_test(each_pvc_of_an_expansion_stands_on_its_own),
+        cmocka_unit_test(a_named_pvc_is_expanded_alone),
+        cmocka_unit_test(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc),
+        cmocka_unit_test(the_corrected_size_reaches_the_others),
         RULE(an_infeasible_resize_expand_is_not_resumed),
         cmocka_unit_test(a_provisioner_that_never_expands_is_named),
         RULE(a_refusal_invites_no_setting_that_cannot_help),

@@ -665,7 +665,7 @@ SCENARIO(the_history_has_the_deployment_and_what_held_it)
                                               (struct audit_filter){.namespace = "default"});
     assert_contains(report, "## db had a problem for 1m");
     assert_contains(report, "◆ | flux requested the resize");
-    assert_contains(report, "The resize began: data=8Gi. Change cause: disks are full");
+    assert_contains(report, "The resize began: data 1Gi → 8Gi. Change cause: disks are full");
     assert_contains(report, "ResourceQuota storage has 8Gi");
     assert_contains(report, "PVC data-db-1 reached 8Gi");
     const char *lane = strstr(report, "| StatefulSet/db\n");
@@ -992,8 +992,8 @@ SCENARIO(each_raise_is_in_the_history_in_the_units_of_the_manifest)
     run_for(90);
     CLEANUP_FREE char *report = postmortem_of(cluster.scene->files.path, env_wall_us(cluster.scene->world),
                                               (struct audit_filter){.namespace = "default"});
-    assert_contains(report, "The resize began: data=1.1Gi");
-    assert_contains(report, "The resize began: data=5Gi");
+    assert_contains(report, "The resize began: data 1Gi → 1.1Gi");
+    assert_contains(report, "The resize began: data 1.1Gi → 5Gi");
     assert_null(strstr(report, "400m"));
     assert_null(strstr(events(), "400m"));
 }

@@ -13,6 +13,7 @@
 #define BY(manager)                                                                                          \
     "metadata: {managedFields: [{manager: " manager ", operation: Update, "                                  \
     "fieldsV1: {'f:spec': {'f:resources': {'f:requests': {'f:storage': {}}}}}}]}"
+#define OTHER(name, size) "metadata: {name: " name "}," REQUESTS(size) ","
 #define RESIZER(state)                                                                                       \
     "status: {allocatedResources: {storage: 20Gi}, allocatedResourceStatuses: {storage: " state "}}"
 
@@ -97,24 +98,39 @@ static void only_our_own_unmet_request_is_lowered_unasked(void **state)
 {
     (void)state;
     static const struct {
-        const char *claim;
-        size_t by_command, by_controller;
+        const char *claim, *other;
+        size_t by[3]; /* resize converge, resize expand, the controller */
     } rows[] = {
-        {"", 0, 1},
-        {REQUESTS("20Gi") "," BY("neoset"), 1, 1},
-        {REQUESTS("20Gi") "," BY("neosetctl"), 1, 0},
-        {REQUESTS("20Gi") "," BY("autoresizer"), 0, 0},
-        {REQUESTS("20Gi") "," BY("neoset") "," RESIZER("NodeResizePending"), 0, 0},
-        {REQUESTS("20Gi") "," BY("neoset") "," HAS("5Gi"), 0, 0},
-        {REQUESTS("5Gi") "," BY("neoset"), 0, 0},
+        {"", NULL, {0, 0, 1}},
+        {REQUESTS("20Gi") "," BY("neoset"), NULL, {1, 1, 1}},
+        {REQUESTS("20Gi") "," BY("neosetctl"), NULL, {1, 1, 0}},
+        {REQUESTS("20Gi") "," BY("autoresizer"), NULL, {0, 0, 0}},
+        {REQUESTS("20Gi") "," BY("autoresizer") "," RESIZER("ControllerResizeInfeasible"), NULL, {0, 1, 1}},
+        {REQUESTS("20Gi") "," BY("neoset") "," RESIZER("NodeResizePending"), NULL, {0, 0, 0}},
+        {REQUESTS("20Gi") "," BY("neoset") "," HAS("5Gi"), NULL, {0, 0, 0}},
+        {REQUESTS("5Gi") "," BY("neoset"), NULL, {0, 0, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-1", "20Gi") HAS("20Gi"), {0, 0, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl"),
+         OTHER("data-db-1", "20Gi") RESIZER("NodeResizePending"),
+         {0, 0, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-1", "20Gi"), {1, 1, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-1", "10Gi") HAS("10Gi"), {1, 1, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-old-1", "20Gi") HAS("20Gi"), {1, 1, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl") "," RESIZER("ControllerResizeInfeasible"),
+         OTHER("data-db-1", "20Gi") HAS("20Gi"),
+         {1, 1, 1}},
     };
     CLEANUP_JSON cJSON *set = row_parse(SET("10Gi")), *desired = row_parse(SET("5Gi"));
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        CLEANUP_JSON cJSON *claims = claims_with(rows[i].claim);
-        CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
-        if (recover_lower_unmet(set, desired, claims, false, &decision.claims) != rows[i].by_command ||
-            recover_lower_unmet(set, desired, claims, true, &decision.claims) != rows[i].by_controller)
-            fail_msg("%s", rows[i].claim);
+        CLEANUP_JSON cJSON *claims = claims_with(rows[i].claim), *all = claims_with(rows[i].claim);
+        if (rows[i].other)
+            json_append_item(all, row_object(usual_claim, rows[i].other));
+        struct recover_input input = {.set = set, .desired = desired, .claims = claims, .all_claims = all};
+        for (; input.caller <= RECOVER_CONTROLLER; input.caller++) {
+            CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
+            if (recover_lower_unmet(&input, &decision.claims) != rows[i].by[input.caller])
+                fail_msg("row %zu, caller %d", i, (int)input.caller);
+        }
     }
 }
 
