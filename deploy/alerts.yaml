@@ -169,6 +169,13 @@ groups:
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.component }} of GitLabCore {{ $labels.namespace }}/{{ $labels.name }} has lost Ready replicas."
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` to see the cause.
+      - alert: GitLabCoreCronJobFailed
+        expr: max by (namespace, name, cronjob) (neoset_release_cronjob_failed) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The last run of CronJob {{ $labels.cronjob }} of GitLabCore {{ $labels.namespace }}/{{ $labels.name }} did not succeed.
+          runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` for the last success and how to retry.
       - alert: GitLabCoreReplicasNotReady
         expr: >-
           max by (namespace, name) (neoset_release_replicas_desired - neoset_release_replicas_ready) > 0

@@ -297,6 +297,19 @@ tests:
               runbook: Run `neosetctl -n shop why gitlabcore/db` to see the cause.
   - interval: 1m
     input_series:
+      - {series: 'neoset_release_cronjob_failed{namespace="shop",name="db",cronjob="db-toolbox-backup"}', values: 0x29 1x19 0x20}
+    alert_rule_test:
+      - {alertname: GitLabCoreCronJobFailed, eval_time: 34m, exp_alerts: []}
+      - alertname: GitLabCoreCronJobFailed
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db, cronjob: db-toolbox-backup}
+            exp_annotations:
+              summary: The last run of CronJob db-toolbox-backup of GitLabCore shop/db did not succeed.
+              runbook: Run `neosetctl -n shop why gitlabcore/db` for the last success and how to retry.
+      - {alertname: GitLabCoreCronJobFailed, eval_time: 51m, exp_alerts: []}
+  - interval: 1m
+    input_series:
       - {series: 'neoset_release_replicas_desired{namespace="shop",name="db"}', values: 50x29 50x40}
       - {series: 'neoset_release_replicas_ready{namespace="shop",name="db"}', values: 49x29 49x40}
       - {series: 'neoset_release_replicas_updated{namespace="shop",name="db"}', values: 0+1x29 30x40}

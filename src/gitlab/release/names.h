@@ -33,6 +33,8 @@
 
 /* On the chart-info ConfigMap: its version's entry of status.chartDefaults, as JSON. */
 #define RELEASE_DEFAULTS_ANNOTATION "operator.gitlab.com/chart-defaults"
+/* On that ConfigMap, in the stages of a hop that can be held: the chart version that GitLab still runs. */
+#define RELEASE_UPGRADE_FROM_ANNOTATION "operator.gitlab.com/upgrade-from"
 #define RELEASE_HOOK_RUN_ANNOTATION "operator.gitlab.com/hook-run"
 /* On the pods of a Job that belongs to one upgrade hop: the chart version. */
 #define RELEASE_HOP_ANNOTATION "operator.gitlab.com/upgrade-to"

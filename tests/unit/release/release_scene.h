@@ -27,7 +27,7 @@ static struct {
     struct kubesim *sim;
     struct fake_helm helm;
     const char *policy; /* YAML: {namespaces: [...], kinds: [...]} */
-    bool pulls;
+    bool pulls, has_cron_jobs;
     int touches;
 } lab;
 
@@ -129,6 +129,22 @@ static inline void chart_add(const char *version, const char *yaml)
     env_sim_file_put(lab.scene->world, path,
                      TEXT("%s\n---\n# Source: gitlab/templates/extra.yaml\n%s\n",
                           env_sim_file_get(lab.scene->world, path), yaml));
+}
+
+/* The toolbox's CronJob gitlab-toolbox-backup, with the image toolbox:VERSION. */
+static inline void chart_add_backup(const char *version)
+{
+    if (!lab.has_cron_jobs)
+        kubesim_accept_charts(lab.sim);
+    lab.has_cron_jobs = true;
+    chart_add(version,
+              TEXT("{apiVersion: batch/v1, kind: CronJob, metadata: {name: gitlab-toolbox-backup}, spec: "
+                   "{schedule: '0 1 * * *', jobTemplate: {spec: {template: {spec: {restartPolicy: Never, "
+                   "containers: [{name: backup, image: 'toolbox:%s'}]}}}}}}",
+                   version));
+    chart_replace(version, "gitlab/templates/extra.yaml\n{apiVersion: batch/v1, kind: CronJob",
+                  "gitlab/charts/gitlab/charts/toolbox/templates/backup-job.yaml\n{apiVersion: batch/v1, "
+                  "kind: CronJob");
 }
 
 static inline void chart_reset(const char *version)

@@ -476,6 +476,26 @@ SCENARIO(a_replica_that_leads_again_does_not_continue_its_old_outage)
     assert_int_equal(entries("action = 'recording-components'"), 2);
 }
 
+SCENARIO(ready_calls_an_incident_by_its_name)
+{
+    install("9.9.1");
+    begin_incident(GITALY);
+    assert_reason("Ready", "ComponentDown");
+    assert_string_equal(summary(), "Reconciling");
+}
+
+SCENARIO(serving_has_the_same_second_as_the_history)
+{
+    install("9.9.1");
+    begin_incident(GITALY);
+    char since[TIME_TEXT_SIZE];
+    time_format_seconds(noted_us("down_us"), since);
+    assert_contains(message_of("Serving"), since);
+    fail_over();
+    run_for(60);
+    assert_contains(message_of("Serving"), since);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -500,6 +520,8 @@ int main(int argc, char **argv)
         release_test(a_leader_that_stops_notes_its_last_look),
         release_test(a_pod_that_a_revert_does_not_replace_has_its_remedy),
         release_test(a_replica_that_leads_again_does_not_continue_its_old_outage),
+        release_test(ready_calls_an_incident_by_its_name),
+        release_test(serving_has_the_same_second_as_the_history),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -280,6 +280,36 @@ SCENARIO(an_extract_keeps_the_notes_and_that_they_are_recorded)
     assert_null(strstr(first_screen(), "were not recorded"));
 }
 
+SCENARIO(an_outage_after_a_drain_names_the_eviction)
+{
+    begin("9.9.1");
+    create(V1 "/pods",
+           TEXT("{metadata: {name: gitlab-gitaly-0, finalizers: [a.io/b], labels: %s, ownerReferences: "
+                "[{apiVersion: apps/v1, kind: StatefulSet, name: gitlab-gitaly, uid: %s, controller: "
+                "true}]}, spec: {containers: [{name: a, image: a}]}}",
+                field(GITALY, "spec.selector.matchLabels"), uid_of(GITALY)));
+    delete_object(V1 "/pods/gitlab-gitaly-0");
+    run_for(5);
+    edit(V1 "/pods/gitlab-gitaly-0/status",
+         "status: {conditions: [{type: DisruptionTarget, status: 'True', reason: EvictionByEvictionAPI}]}");
+    set_ready(GITALY, 0);
+    run_for(100);
+    assert_contains(first_screen(),
+                    "After the eviction of Pod gitlab-gitaly-0, StatefulSet gitlab-gitaly had 0 of 1");
+}
+
+SCENARIO(a_failed_backup_has_a_line_but_is_no_incident)
+{
+    chart_add_backup("9.9.1");
+    begin("9.9.1");
+    edit("/apis/batch/v1/namespaces/default/cronjobs/gitlab-toolbox-backup/status",
+         "status: {lastScheduleTime: '2026-11-30T01:00:00Z'}");
+    run_for(60);
+    assert_contains(first_screen(), " or later, GitLabCore/gitlab warned: The last run of CronJob "
+                                    "gitlab-toolbox-backup did not succeed.\n");
+    assert_string_equal(query("SELECT count(*) FROM incidents"), "0\n");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +324,8 @@ int main(int argc, char **argv)
         release_test(a_report_on_one_component_opens_with_that),
         release_test(no_write_is_named_across_a_leader_whose_journal_is_missing),
         release_test(an_extract_keeps_the_notes_and_that_they_are_recorded),
+        release_test(an_outage_after_a_drain_names_the_eviction),
+        release_test(a_failed_backup_has_a_line_but_is_no_incident),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -80,7 +80,8 @@ SCENARIO(a_failover_keeps_generated_values_and_repairs_them)
     size_t writes = sim_server_write_count(lab.scene->server);
     uint64_t requests = kubesim_count(lab.sim).requests;
     run_for(250);
-    assert_in_range(kubesim_count(lab.sim).requests - requests, 10, 10 * 14);
+    /* Ten passes of 14 requests, and the watches that are renewed at random times. */
+    assert_in_range(kubesim_count(lab.sim).requests - requests, 10, 10 * 15 - 1);
     assert_int_equal(sim_server_write_count(lab.scene->server), writes);
 
     edit(SECRET, "stringData: {password: edited}");

@@ -10,7 +10,7 @@
 
 enum { PASSES_MAX = 16 };
 #define POLL_MIN_US US_PER_S
-#define POLL_MAX_US (10 * US_PER_S)
+#define POLL_MAX_US (COMPONENT_LOOK_S * US_PER_S)
 
 static struct release *find_or_add(struct release_reconciler *reconciler, const char *namespace,
                                    const char *name)

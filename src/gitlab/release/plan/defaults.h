@@ -7,7 +7,7 @@
  * caller frees each result. */
 #pragma once
 
-#include "base/json.h"
+#include "kube/object.h"
 
 /* What exists of a Helm release that is taken over. */
 struct helm_release {
@@ -27,3 +27,5 @@ cJSON *defaults_for_hop(const cJSON *core, const cJSON *running, int major, bool
 bool defaults_is_of_release(const cJSON *core, const cJSON *live);
 /* The ConfigMap in which the chart records its version. */
 bool defaults_is_chart_info(const char *name);
+/* The ConfigMap of that name. */
+bool defaults_is_version_record(enum kube_resource resource, const char *name);
