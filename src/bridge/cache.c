@@ -82,6 +82,16 @@ void bridge_cache_start(struct bridge_cache *cache, struct kube_client *client,
     cache->watch = kube_watch_start(client, spec, &callbacks, cache);
 }
 
+void bridge_cache_doubt(struct bridge_cache *cache, const char *problem)
+{
+    if (!str_equal(cache->state, "live"))
+        return;
+    cache->state = "disconnected";
+    str_replace(&cache->problem, problem);
+    cache->changes++;
+    kube_watch_relist(cache->watch);
+}
+
 void bridge_cache_stop(struct bridge_cache *cache)
 {
     kube_watch_stop(cache->watch);

@@ -19,4 +19,6 @@ struct bridge_cache {
 /* The cache must not move until it is stopped. */
 void bridge_cache_start(struct bridge_cache *cache, struct kube_client *client,
                         const struct kube_watch_spec *spec);
+/* The server has failed another request. A live cache is out of date until it has listed again. */
+void bridge_cache_doubt(struct bridge_cache *cache, const char *problem);
 void bridge_cache_stop(struct bridge_cache *cache);

@@ -9,8 +9,9 @@
 struct bridge;
 
 struct bridge_subject {
-    const char *kind, *namespace, *name;
-    int64_t age_us; /* how far back the report goes; 0 means the whole journal */
+    const char *kind, *namespace, *name, *uid;
+    const char *download; /* the URL for the report's link, or NULL in the download itself */
+    int64_t age_us;       /* how far back the report goes; 0 means the whole journal */
 };
 /* Appends the subject's report to html. */
 typedef int bridge_postmortem(void *context, const struct bridge_subject *subject, struct buf *html,
@@ -28,7 +29,7 @@ struct bridge_options {
 
 struct bridge_upgrade {
     const char *namespace, *name;
-    const char *uid, *resource_version; /* of the GitLabCore that the person saw */
+    const char *uid, *state; /* of the GitLabCore that the person saw; see release_view.upgrade_state */
     const char *version;
     bool is_confirmation; /* the batched migrations of that version have finished; the upgrade may continue */
 };

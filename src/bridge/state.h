@@ -7,7 +7,7 @@
 
 struct bridge_state {
     struct env *env;
-    const struct kube_client *client;
+    struct kube_client *client;
     const char *cluster, *namespace;
     bool has_journal; /* rows link to their postmortems */
     struct bridge_cache releases, sets, pods;
@@ -15,6 +15,8 @@ struct bridge_state {
     char *document, *etag;              /* as of the last refresh */
     uint64_t changes, revision;
     int64_t built_us;
+    struct env_timer *check_timer; /* of the next check that the server still answers */
+    struct kube_call *check;
 };
 
 /* Starts the watches. namespace is borrowed; NULL means all. */

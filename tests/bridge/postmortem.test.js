@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Postmortems in the browser, from a journal that a controller is writing.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Scene, launchBrowser, openPage, pathOf, rowOf, screenshot, shows, until } from './scene.js';
 
@@ -41,7 +42,7 @@ test('a row links to its postmortem, behind the guards of Bridge', async (t) => 
   assert.equal(await statusOf((await serve('default')) + ROUTE), 404);
   for (const route of ['', 'NeoSet', 'NeoSet/prod', 'Pod/prod/db-1']) assert.equal(await statusOf(`${url}postmortem/${route}`), 404);
   assert.equal(await statusOf(`${url}${ROUTE}/soon`), 400);
-  assert.match((await fetch(url + ROUTE)).headers.get('Content-Security-Policy'), /^default-src 'none';.* sandbox$/);
+  assert.match((await fetch(url + ROUTE)).headers.get('Content-Security-Policy'), /^default-src 'none';.* sandbox allow-downloads$/);
 
   const browser = await launchBrowser();
   t.after(() => browser.close());
@@ -57,13 +58,48 @@ test('a row links to its postmortem, behind the guards of Bridge', async (t) => 
   };
   const [summary] = await until(reload, /db was degraded for at least .* pipeline deployed db:1 → db:crash\. .* exited with code .* This report covers/);
   assert.ok(summary.includes(CAUSE), summary);
-  assert.equal(await report.locator('img, script, [src], [href]').count(), 0);
+  assert.equal(await report.locator('img, script, [src], [href]:not([href="./1h/download"])').count(), 0);
+  const [download] = await Promise.all([report.waitForEvent('download'), report.getByRole('link', { name: 'Download' }).click()]);
+  assert.equal(download.suggestedFilename(), 'postmortem.html');
+  for (const saved of [readFileSync(await download.path(), 'utf8'), await read(`${url}${ROUTE}/download`)]) {
+    assert.match(saved, /db was degraded/);
+    assert.doesNotMatch(saved, /href=/);
+  }
   for (const [width, media, colorScheme] of [[1440, 'screen', 'light'], [360, 'screen', 'dark'], [700, 'print', 'light']]) {
     await report.setViewportSize({ width, height: 900 });
     await report.emulateMedia({ media, colorScheme });
     assert.equal(await report.locator('html').evaluate((root) => root.scrollWidth), width);
+    const overprinted = await report.locator('td[data-title]').evaluateAll((cells) =>
+      cells.filter((cell) => getComputedStyle(cell).display === 'grid' && getComputedStyle(cell, '::before').whiteSpace === 'nowrap').length);
+    assert.equal(overprinted, 0, 'a long label wraps');
     const { y } = await report.locator('.course').first().boundingBox();
     assert.ok(y < 850, 'the table begins on the first screen');
     await screenshot(report, `postmortem-${width}`);
+  }
+});
+
+test("refuses another cluster's journal", async (t) => {
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'kubernetes' }, spec: { ports: [{ port: 443 }] } };
+  const [here, other] = [await Scene.make(t, { objects: [set] }), await Scene.make(t, { objects: [set] })];
+  for (const scene of [here, other]) {
+    await scene.call('PATCH', '/api/v1/namespaces/default/services/kubernetes?fieldManager=test', service, 'apply-patch+yaml');
+  }
+  const record = async (name, replicas, ...scope) => {
+    const journal = ['--journal', `${other.folder}/${name}.db`];
+    await other.call('PATCH', pathOf(set), { spec: { replicas } });
+    const controller = other.start('neoset-controller', '--no-lease', '--listen', 'none', ...journal, ...scope);
+    await until(() => read(`${other.url}api/state`), new RegExp(`"ready":${replicas}`));
+    await controller.stop();
+    return journal;
+  };
+  const refused = await here.run('neosetctl', 'bridge', '-A', ...(await record('whole', 1)));
+  assert.notEqual(refused.code, 0);
+  assert.match(refused.output, /whole\.db is of another cluster/);
+
+  // A controller for one namespace does not know its cluster.
+  const journal = await record('namespaced', 2, '-n', 'prod');
+  for (const [scene, expected] of [[here, /has only another NeoSet of this name/], [other, /^<!doctype/]]) {
+    const [url] = await scene.start('neosetctl', 'bridge', '-A', ...journal).prints(/http:\S+(?=\n)/);
+    await until(() => read(url + ROUTE), expected);
   }
 });

@@ -61,6 +61,7 @@ export function start(path, args, env) {
   const program = { output: '', exited: once(child, 'close').then(([code]) => code) };
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (program.output += data));
   program.prints = (pattern) => until(() => program.output, pattern);
+  program.signal = (name) => child.kill(name);
   program.stop = () => {
     child.kill();
     return program.exited;

@@ -23,8 +23,9 @@ async function open(t, faults) {
 }
 
 async function bodyFor(scene, object, fields) {
-  const { namespace, name, uid, resourceVersion } = (await scene.call('GET', pathOf(object))).metadata;
-  return JSON.stringify({ namespace, name, uid, resource_version: resourceVersion, version: '9.9.1', ...fields });
+  const { rows } = JSON.parse((await send(scene, 'api/state')).text).releases;
+  const { namespace, name, uid, upgrade_state } = rows.find((row) => row.name === object.metadata.name);
+  return JSON.stringify({ namespace, name, uid, upgrade_state, version: '9.9.1', ...fields });
 }
 
 const post = (scene, body) => send(scene, 'api/upgrades', { Origin: new URL(scene.url).origin }, body);
@@ -75,7 +76,7 @@ test('writes nothing for a bad or stale upgrade request', async (t) => {
   for (const body of ['{', '[]', '{"name":1}']) assert.equal((await post(scene, body)).status, 400);
   assert.equal((await post(scene, ' '.repeat(100000))).status, 413);
   for (const [object, fields, status] of [
-    [production, { name: '' }, 404], [production, { uid: 'other' }, 409], [production, { resource_version: '1' }, 409],
+    [production, { name: '' }, 404], [production, { uid: 'other' }, 409], [production, { upgrade_state: 'other' }, 409],
     [production, { version: '9.6.0' }, 422], [canary, { version: '10.0.1' }, 422], [research, {}, 422],
     [production, { version: '9.7.1', confirms: true }, 422],
   ]) assert.equal((await upgrade(scene, object, fields)).status, status, JSON.stringify(fields));
@@ -103,6 +104,26 @@ test('does not overwrite a change that overtakes the patch', async (t) => {
   assert.equal(await scene.wantedVersion(production), '9.8.0');
 });
 
+test('only a change of the version or of the upgrade is a conflict', async (t) => {
+  const scene = await open(t);
+  const { upgrade_state } = JSON.parse(await bodyFor(scene, production));
+  await scene.setStatus(production, { upgrade: { version: '9.8.4', stage: 'Dependencies' } });
+  assert.equal((await upgrade(scene, production, { upgrade_state })).status, 409);
+  await scene.setStatus(production, { upgrade: null, gitlabVersion: '18.7.2' });
+  await scene.call('PATCH', pathOf(production), { metadata: { labels: { team: 'a' } }, spec: { hostname: 'new.example.com' } });
+  assert.equal((await upgrade(scene, production, { upgrade_state })).status, 200);
+});
+
+test('finds out that the API server hangs, although its watches stay open', async (t) => {
+  const scene = await open(t);
+  const state = async () => JSON.parse((await send(scene, 'api/state')).text).releases.state;
+  scene.cluster.signal('SIGSTOP');
+  const problem = async () => JSON.parse((await send(scene, 'api/state')).text).releases.problem;
+  const [reported] = await until(problem, /.+/).finally(() => scene.cluster.signal('SIGCONT'));
+  assert.match(reported, /^the API server failed a check/, 'a watch would take 90 s to give up');
+  await until(state, /^live$/);
+});
+
 test('names a missing patch permission', async (t) => {
   const response = await upgrade(await open(t, '403,verb=patch,resource=gitlabcores/'), production);
   assert.equal(response.status, 403);
@@ -121,7 +142,8 @@ test('serves, and stops on a signal, while a write hangs', async (t) => {
 
 test('answers the page from its watches', async (t) => {
   const scene = await open(t);
-  const reads = () => scene.requests().filter(({ verb }) => verb === 'list' || verb === 'get').length;
+  const isCheck = ({ requestURI }) => requestURI.endsWith('?limit=1');
+  const reads = () => scene.requests().filter((entry) => ['list', 'get'].includes(entry.verb) && !isCheck(entry)).length;
   await until(() => scene.requests().filter(({ verb }) => verb === 'list').map(({ objectRef }) => objectRef.resource).join(), /events.*events/);
   const before = reads();
   const known = { 'If-None-Match': (await send(scene, 'api/state')).headers.etag };

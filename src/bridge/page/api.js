@@ -45,13 +45,22 @@ export async function follow(onState, onProblem) {
 }
 
 /**
+ * Why the journals have no report on this object, or ''. The report of one second is the cheapest.
+ * @param {string} route
+ */
+export async function findReportProblem(route) {
+  const { status, text } = await request(`${route}/1s`);
+  return status === 404 || status === 409 ? text : '';
+}
+
+/**
  * Resolves when the write has a result.
  * @param {Release} release as the person saw it
  * @param {string} version
  * @param {boolean} confirms that the batched migrations of that version have finished
  */
-export async function requestUpgrade({ namespace, name, uid, resource_version }, version, confirms) {
-  const body = JSON.stringify({ namespace, name, uid, resource_version, version, confirms });
+export async function requestUpgrade({ namespace, name, uid, upgrade_state }, version, confirms) {
+  const body = JSON.stringify({ namespace, name, uid, upgrade_state, version, confirms });
   let response = await request('api/upgrades', { method: 'POST', body });
   while (response.status === 202) {
     await sleep(POLL_MS / 4);

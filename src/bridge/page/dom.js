@@ -30,8 +30,14 @@ export const phaseTone = (phase) => PHASE_TONES[phase] ?? 'busy';
  */
 export const phaseBadge = (phase, tone = phaseTone(phase)) => element('span', `badge ${tone}`, phase);
 
+/**
+ * Messages quote commands in backticks.
+ * @param {string} text
+ */
+export const prose = (text) => text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? element('code', 'inline', part) : part));
+
 /** @param {string | false} text */
-export const note = (text) => text && element('div', 'muted', text);
+export const note = (text) => text && element('div', 'muted', ...prose(text));
 
 /**
  * A link to a GitLab instance, or plain text if the hostname is not one.
@@ -53,4 +59,4 @@ export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1).r
  * @param {string} text nothing is shown without it
  */
 export const callout = (tone, title, text) =>
-  text && element('p', `callout ${tone}`, title && element('strong', '', title), text);
+  text && element('p', `callout ${tone}`, title && element('strong', '', title), ...prose(text));

@@ -6,7 +6,7 @@ import { element, note } from './dom.js';
 /** @import {Row} from './types.js' */
 /**
  * @template T
- * @typedef {{cells: (row: T) => Child[][], details: (row: T) => Child[]}} Layout
+ * @typedef {{cells: (row: T) => Child[][], details: (row: T) => Child[], rank: (row: T) => number}} Layout
  */
 /** @typedef {{body: HTMLElement, json: string, search: string, expanded: boolean}} Entry */
 
@@ -14,13 +14,6 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 
 /** @param {Row} row */
 const keyOf = (row) => `${row.namespace}/${row.name}`;
-
-/** @param {Row} row */
-function rank(row) {
-  const has = (/** @type {string} */ field) => Boolean(Reflect.get(row, field));
-  if (row.phase === 'Failed' || ['stalled', 'down'].some(has)) return 0;
-  return ['blocked', 'held_version', 'failed_jobs'].some(has) ? 1 : 2;
-}
 
 /** @template {Row} T */
 export class List {
@@ -44,6 +37,7 @@ export class List {
       entry.body.remove();
       this.#entries.delete(key);
     }
+    const { rank } = this.layout;
     let previous = this.table.children[0];
     for (const row of [...rows].sort((a, b) => rank(a) - rank(b) || compare(a.namespace, b.namespace) || compare(a.name, b.name))) {
       const entry = this.#entries.get(keyOf(row)) ?? { body: element('tbody', ''), json: '', search: '', expanded: false };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame of the page: tabs, filter, connection state and notices.
 import { follow } from './api.js';
-import { byId, element, sentence } from './dom.js';
+import { byId, element, prose, sentence } from './dom.js';
 import { List } from './list.js';
 import * as releases from './releases.js';
 import * as sets from './sets.js';
@@ -30,14 +30,14 @@ byId('legend').append(...sets.legend());
 const currentTab = () => (location.hash === '#neosets' ? 'sets' : 'releases');
 
 /**
- * @param {Source} source
+ * @param {Source & {rows?: unknown[]}} source
  * @param {string} plural
  * @returns {Notice | undefined}
  */
 function sourceNotice(source, plural) {
   const problem = sentence(source.problem);
   if (source.state === 'forbidden') {
-    const text = `${problem}\nYou need valid credentials with the list and watch permissions. To use another namespace, run:`;
+    const text = `${problem}\n${source.rows?.length ? 'The rows below are out of date. ' : ''}You need valid credentials with the list and watch permissions. To use another namespace, run:`;
     return { tone: 'warn', title: `You may not view ${plural}`, text, command: 'neosetctl bridge -n NAMESPACE' };
   }
   if (source.state !== 'disconnected') return undefined;
@@ -97,12 +97,12 @@ function render() {
   const shown = tabs[current].list.filter(filter.value);
   const { title = '', text = '', command = '', tone = '' } = chooseNotice(current, shown) ?? {};
   announce('notice', element('div', `${shown ? 'callout' : 'blank'} ${tone}`,
-    title && element('h2', '', title), text && element('p', '', text), command && element('code', '', command)));
+    title && element('h2', '', title), text && element('p', '', ...prose(text)), command && element('code', '', command)));
 
   const connection = lost ? 'disconnected' : (state?.[current].state ?? 'loading');
   const [badgeTone, label] = CONNECTIONS[connection];
   announce('connection', element('span', `badge ${badgeTone}`, label));
-  byId(current).classList.toggle('stale', connection === 'disconnected');
+  byId(current).classList.toggle('stale', connection === 'disconnected' || connection === 'forbidden');
 }
 
 /** @param {string} id */

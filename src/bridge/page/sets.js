@@ -82,6 +82,15 @@ function toneOf(set) {
 }
 
 /**
+ * What is broken comes first, then what waits for a person.
+ * @param {NeoSet} set
+ */
+export function rank(set) {
+  if (toneOf(set) === 'bad') return 0;
+  return set.blocked ? 1 : 2;
+}
+
+/**
  * "Completed" and "Idle" describe the last rollout, and would contradict a red badge.
  * @param {NeoSet} set
  */

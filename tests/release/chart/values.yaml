@@ -12,6 +12,7 @@ global:
     hookDeletePolicy: hook-succeeded,before-hook-creation
     hookTTLSeconds: null
     hookAnnotations: {}
+    checksBatchedMigrations: true # false: no such Job, as in GitLab's charts 9.7 to 9.9
     gitlabSecrets: false # render a GitLabSecrets
     randomSecret: true # render a Secret that differs on every render
     settings: {} # more keys of the ConfigMap NAME-settings

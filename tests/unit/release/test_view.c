@@ -209,6 +209,13 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
     expect_run(stage, "status glc/g -w", 0, "GitLabCore g in default: Running\n", NULL);
     expect_run(stage, "status glc/g", 0, "10.0.1, 9.11.2, 9.10.3 available", NULL);
     assert_null(strchr(stage->run.output, '\x1b'));
+    expect_run(stage, "why glc/g", 0, "No backup CronJob is known.", NULL);
+    write_status(0, stage, "{'status':{'cronJobs':[{'name':'g-toolbox-backup','lastSuccessfulTime':''}]}}");
+    expect_run(stage, "why glc/g", 0, "CronJob g-toolbox-backup has not succeeded yet.", NULL);
+    write_status(
+        0, stage,
+        "{'status':{'cronJobs':[{'name':'g-toolbox-backup','lastSuccessfulTime':'2026-11-30T02:00:00Z'}]}}");
+    expect_run(stage, "why glc/g", 0, "last succeeded at 2026-11-30T02:00:00Z.", NULL);
 
     write_status(0, stage, "{'status':{'conditions':[" READY "," JOB_FAILED "]}}");
     expect_run(stage, "status glc/g -w", 0, "Running", NULL);

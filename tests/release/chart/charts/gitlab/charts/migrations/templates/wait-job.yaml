@@ -1,4 +1,4 @@
-{{- if and .Values.enabled .Values.batchedBackgroundMigrationsCheck.enabled }}
+{{- if and .Values.enabled .Values.batchedBackgroundMigrationsCheck.enabled .Values.global.test.checksBatchedMigrations }}
 apiVersion: batch/v1
 kind: Job
 {{ include "metadata" (list . (print "migrations-wait-" (include "migrations.suffix" .))) }}
