@@ -35,14 +35,14 @@ enum { COMPONENT_LOOK_S = 10, COMPONENT_SUSPENDED_LOOK_S = 25 };
 #define COMPONENT_NAMESPACE "namespace" /* of a workload outside its GitLabCore's */
 #define COMPONENT_SERVED "served"       /* the most replicas that were Ready together and are still desired */
 #define COMPONENT_UPDATED "updated"
-#define COMPONENT_GENERATION "generation" /* of the workload */
-#define COMPONENT_UPGRADE "upgrade"       /* {version, stage} of the GitLabCore's status */
+#define COMPONENT_GENERATION "generation"         /* of the workload */
+#define COMPONENT_UPGRADE "upgrade"               /* {version, stage} of the GitLabCore's status */
+#define COMPONENT_AFTER_EVICTION "after_eviction" /* only in the first note: a pod that was just evicted */
 /* Each stays true until the outage ends. */
 #define COMPONENT_UPDATING "updating"
 #define COMPONENT_SUSPENDED "suspended"
 #define COMPONENT_INHERITED "inherited" /* the condition Serving of an earlier leader named it already */
-#define COMPONENT_INHERITED_US "inherited_us"     /* the start that it gave */
-#define COMPONENT_AFTER_EVICTION "after_eviction" /* the pod that its first look found evicted */
+#define COMPONENT_INHERITED_US "inherited_us" /* the start that it gave */
 
 /* The rule that made the outage an incident. It stays until the outage ends. */
 #define COMPONENT_INCIDENT "incident"
