@@ -187,7 +187,6 @@ enum { HISTORY_LONG_OVERLAP_S = 5 };
 #define HISTORY_BOUND "bound" /* absent when both ends of the outage were observed */
 #define HISTORY_BOUND_AT_LEAST "at_least"
 #define HISTORY_BOUND_AT_MOST "at_most"
-#define HISTORY_BOUND_MIXED "mixed" /* only of a window: the time down can be longer or shorter */
 #define HISTORY_OWNER_UID "owner_uid"
 #define HISTORY_TRACKS_PRIMARY "tracks_primary" /* true: times without a primary are recorded too */
 #define HISTORY_FLAPPING "flapping"             /* `down`: later outages are merged into this one */

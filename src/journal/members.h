@@ -118,11 +118,3 @@ enum { MEMBER_BRIEF_S = 2 };
 #define MEMBER_TAINTED "TaintManagerEviction"
 #define MEMBER_DELETED "SuccessfulDelete"
 #define MEMBER_REFUSED "FailedCreate"
-
-/* The action of a note about a reconstructed time in which a member had failures, and may also have served.
- * It has the members of a `past` note, and contains each of those that it overlaps. HISTORY_DOWN_US is the
- * first sign of failure. HISTORY_UP_US is the last one, or the proof of recovery with MEMBER_RECOVERED.
- * HISTORY_BOUND is at_most or mixed. Versions up to 0.10 ignore it. */
-#define MEMBER_NOTE_WINDOW "window"
-#define MEMBER_FAILED_PROBES "failed_probes" /* how many readiness probes failed */
-#define MEMBER_ONGOING "ongoing"             /* it ends where the recorded outage of an unready pod begins */

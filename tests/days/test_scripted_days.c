@@ -887,11 +887,8 @@ SCENARIO(two_clusters_share_no_workload)
 
 /* --- bad days ------------------------------------------------------------------------------------------- */
 
-SCENARIO(an_outage_of_ten_days_is_in_the_report_of_the_last_minute)
+static void read_last_minute_after_ten_days(void)
 {
-    INSTALL(.replicas = 2, .is_neoset = str_equal(*state, "NeoSet"));
-    day->failing = 1;
-    day_wait(day, 60);
     for (int i = 0; i < 10; i++) { /* asleep, which is faster to simulate */
         env_sim_freeze(day->programs->env, 86400 * US_PER_S);
         env_sim_run_for(day->scene->world, 86400 * US_PER_S);
@@ -899,9 +896,42 @@ SCENARIO(an_outage_of_ten_days_is_in_the_report_of_the_last_minute)
     }
     read_live();
     reading.filter.since_us = cluster_now_us(day) - 60 * US_PER_S;
+}
+
+SCENARIO(a_stall_of_ten_days_is_in_the_report_of_the_last_minute)
+{
+    INSTALL(.replicas = 2, .is_neoset = true, .has_volumes = true);
+    cluster_delete_pvc(day, 0);
+    day_wait(day, 120);
+    read_last_minute_after_ten_days();
+    assert_answer(INCIDENTS, "1");
+    reading.filter.since_us = 0;
+    assert_answer("SELECT count(*) FROM events WHERE event = 'stalled'", "1");
+}
+
+SCENARIO(an_outage_of_ten_days_is_in_the_report_of_the_last_minute)
+{
+    INSTALL(.replicas = 2, .is_neoset = str_equal(*state, "NeoSet"));
+    day->failing = 1;
+    day_wait(day, 60);
+    read_last_minute_after_ten_days();
     assert_answer("SELECT group_concat(pod || ' ' || reason) FROM outages", "db-0 NotReady");
     assert_seconds("SELECT duration_s / 86400 FROM outages", 10, 10);
     assert_answer(INCIDENTS, "1");
+}
+
+SCENARIO(an_export_of_a_reconstructed_time_says_what_it_has)
+{
+    INSTALL(.replicas = 1, .start = START_LATE);
+    recorders_start_in(day, 5);
+    day_wait(day, 60);
+    run("outages", SHEET_CSV);
+    assert_int_equal(count_of(reading.remarks, "only what can be proven"), 1);
+    answer("SELECT count(*) FROM outages, incidents");
+    assert_int_equal(count_of(reading.remarks, "only what can be proven"), 1);
+    reading.filter.since_us = day->time.until_us - 10 * US_PER_S;
+    run("outages", SHEET_CSV);
+    assert_int_equal(count_of(reading.remarks, "only what can be proven"), 0);
 }
 
 static void set_clock_ahead(int seconds)
@@ -1010,6 +1040,8 @@ int main(void)
         TEST(a_query_over_unrecorded_time_says_so_once),
         TEST(two_clusters_share_no_workload),
         TEST_BOTH_KINDS(an_outage_of_ten_days_is_in_the_report_of_the_last_minute),
+        TEST(a_stall_of_ten_days_is_in_the_report_of_the_last_minute),
+        TEST(an_export_of_a_reconstructed_time_says_what_it_has),
         TEST(a_clock_that_is_ahead_invents_no_downtime),
         TEST(a_clock_that_is_behind_counts_each_outage_once),
     };

@@ -25,7 +25,8 @@ struct statement {
     const char *pod; /* NULL for a revision */
     int64_t first_us, last_us;
     int64_t count;
-    int64_t read_us; /* of a status */
+    int64_t read_us;  /* of a status */
+    bool is_of_start; /* an Event that any pod has while it starts */
     char *text;
     size_t order;
 };
@@ -46,4 +47,11 @@ static inline bool statement_is_routine(const struct statement *statement)
 {
     return statement->kind == STATED_REVISION || statement->kind == STATED_BIRTH ||
            statement->kind == STATED_READY;
+}
+
+static inline bool statement_is_failure_or_deletion(const struct statement *statement)
+{
+    if (statement->kind == STATED_NOT_READY) /* it can be starting, and the record goes on from there */
+        return false;
+    return !statement_is_routine(statement) && !statement->is_of_start;
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/manager/notice.h"
 
+#include "base/json_make.h"
 #include "base/utf8.h"
 #include "control/manager/internal.h"
-#include "journal/history.h"
+#include "journal/members.h"
 #include "journal/write/notes.h"
 #include "kube/object.h"
 
@@ -12,6 +13,8 @@
 /* An object gets at most REPEATS_MAX notes of one reason, until it has had none for QUIET_US. */
 enum { REPEATS_MAX = 16, RECENT_MAX = 20000, MESSAGE_MAX = 1000 };
 #define QUIET_US (600 * US_PER_S)
+/* A report reads the notes of the week before its range. */
+#define REPEAT_US (US_PER_S * 86400 * 6)
 
 struct recent_notice {
     UT_hash_handle hh;
@@ -26,6 +29,7 @@ struct open_problems {
     enum kube_resource resource;
     char *key, *namespace, *name;
     cJSON *scopes; /* by reason */
+    cJSON *notes;  /* by reason: {action, at_us, detail} of its last note */
 };
 
 /* --- problems that last --- */
@@ -41,7 +45,7 @@ static struct open_problems *find_problems(const struct manager *manager, const 
 }
 
 static void open_problem(struct manager *manager, const struct kube_ref *owner, const char *reason,
-                         const char *scope)
+                         const char *action, int64_t at_us, const cJSON *detail)
 {
     struct open_problems *problems = find_problems(manager, owner);
     if (!problems) {
@@ -51,9 +55,12 @@ static void open_problem(struct manager *manager, const struct kube_ref *owner, 
         problems->namespace = xstrdup(owner->namespace);
         problems->name = xstrdup(owner->name);
         problems->scopes = json_new_object();
+        problems->notes = json_new_object();
         HASH_ADD_STR(manager->problems, key, problems);
     }
-    json_set_str(problems->scopes, reason, scope ?: "");
+    json_set_str(problems->scopes, reason, json_str(detail, HISTORY_SCOPE) ?: "");
+    json_set_item(problems->notes, reason,
+                  json_make("{action: %s, at_us: %jd, detail: %p}", action, at_us, json_copy(detail)));
 }
 
 static void problems_free(struct open_problems *problems)
@@ -62,6 +69,7 @@ static void problems_free(struct open_problems *problems)
     free(problems->namespace);
     free(problems->name);
     json_delete(problems->scopes);
+    json_delete(problems->notes);
     free(problems);
 }
 
@@ -110,7 +118,7 @@ void notices_restore(void *context, const struct journal_entry *note)
         json_remove(problems->scopes, reason);
         drop_if_empty(manager, problems);
     } else if (json_get(detail, HISTORY_BLOCKS)) {
-        open_problem(manager, &owner, reason, json_str(detail, HISTORY_SCOPE));
+        open_problem(manager, &owner, reason, note->action, note->at_us, detail);
     }
 }
 
@@ -164,10 +172,11 @@ static bool is_repeat(struct manager *manager, const struct notice *notice)
     return repeats;
 }
 
-static void write_note(const struct manager *manager, const char *action, const struct kube_ref *owner,
-                       const struct notice *notice)
+/* Returns its detail, which the caller frees. */
+static cJSON *write_note(const struct manager *manager, const char *action, const struct kube_ref *owner,
+                         const struct notice *notice)
 {
-    CLEANUP_JSON cJSON *detail = notice->detail ? json_copy(notice->detail) : json_new_object();
+    cJSON *detail = notice->detail ? json_copy(notice->detail) : json_new_object();
     CLEANUP_FREE char *owner_text = xasprintf("%s/%s", kube_resource_id(owner->resource), owner->name);
     CLEANUP_FREE char *message = notice->message ? utf8_cut(notice->message, MESSAGE_MAX) : NULL;
     json_set_str(detail, HISTORY_OWNER, owner_text);
@@ -186,6 +195,7 @@ static void write_note(const struct manager *manager, const char *action, const 
                                         .name = notice->subject.name,
                                         .reason = notice->kind == NOTICE_STALL ? NULL : notice->reason},
                  detail);
+    return detail;
 }
 
 void notice_record(struct manager *manager, const struct notice *notice)
@@ -204,9 +214,31 @@ void notice_record(struct manager *manager, const struct notice *notice)
     bool lasts = notice->kind >= NOTICE_PROBLEM;
     if (lasts ? str_equal(open_scope, notice->scope ?: "") : open_scope || is_repeat(manager, notice))
         return;
+    CLEANUP_JSON cJSON *detail =
+        write_note(manager, actions[notice->kind], notice->owner ?: &subject, notice);
     if (lasts)
-        open_problem(manager, &subject, reason, notice->scope);
-    write_note(manager, actions[notice->kind], notice->owner ?: &subject, notice);
+        open_problem(manager, &subject, reason, actions[notice->kind], env_wall_us(manager->services.env),
+                     detail);
+}
+
+void notice_repeat_old(struct manager *manager)
+{
+    int64_t now_us = env_wall_us(manager->services.env);
+    for (const struct open_problems *each = manager->problems; each && may_record(manager);
+         each = each->hh.next)
+        for (const cJSON *problem = each->scopes->child; problem; problem = problem->next) {
+            cJSON *note = json_get(each->notes, problem->string), *detail = json_get(note, "detail");
+            if (now_us - json_int64_or(note, "at_us", 0) < REPEAT_US)
+                continue;
+            json_set_item(note, "at_us", json_new_int64(now_us));
+            json_set_item(detail, MEMBER_REPEATED, cJSON_CreateTrue());
+            journal_note(manager->services.journal,
+                         (struct journal_entry){.action = json_str(note, "action"),
+                                                .object = kube_resource_id(each->resource),
+                                                .namespace = each->namespace,
+                                                .name = each->name},
+                         detail);
+        }
 }
 
 void notice_record_expansion(struct manager *manager, const struct kube_ref *owner, int64_t operation,
@@ -244,9 +276,10 @@ void notice_end_problems(struct manager *manager, const struct kube_ref *owner, 
         next = problem->next;
         if (json_has_str(lasting, problem->string))
             continue;
-        write_note(manager, HISTORY_NOTE_PROBLEM_END, owner,
-                   &(struct notice){.subject = {owner->resource, owner->namespace, owner->name, NULL},
-                                    .reason = problem->string});
+        json_delete(
+            write_note(manager, HISTORY_NOTE_PROBLEM_END, owner,
+                       &(struct notice){.subject = {owner->resource, owner->namespace, owner->name, NULL},
+                                        .reason = problem->string}));
         json_delete(cJSON_DetachItemViaPointer(problems->scopes, problem));
     }
     drop_if_empty(manager, problems);

@@ -39,6 +39,8 @@ struct notice {
 void notice_announce(struct manager *manager, const struct notice *notice);
 /* Only the note, for what a condition tells. It may be called in every reconcile. */
 void notice_record(struct manager *manager, const struct notice *notice);
+/* Notes each problem again that has lasted for days, or a report would miss it. Call it every hour. */
+void notice_repeat_old(struct manager *manager);
 /* Notes that a PVC was found with the size that this operation requests. */
 void notice_record_expansion(struct manager *manager, const struct kube_ref *owner, int64_t operation,
                              const char *pvc, const char *capacity);

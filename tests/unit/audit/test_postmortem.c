@@ -7,6 +7,7 @@
 #include "audit/render/report/export.h"
 #include "audit/tell/sources.h"
 #include "cli/escape.h"
+#include "journal/coverage.h"
 #include "journal/history.h"
 #include "journal/kept_logs.h"
 
@@ -1819,13 +1820,31 @@ static void a_reconstruction_concludes_nothing(void **state)
            "## The time that nobody recorded", "16 times", "!down for", "!degraded", "!CrashLoopBackOff");
 }
 
-static void the_exports_keep_the_estimates_that_the_page_omits(void **state)
+static void the_exports_have_proven_times_and_no_stored_window(void **state)
 {
     struct history *history = *state;
     reconstruct(history, 1);
-    record(history, "window", "db-0", "'down_us':@900,'up_us':@300,'reason':'CrashLoopBackOff'");
+    record(history, "past", "db-0", "'down_us':@900,'up_us':@800,'reason':'CrashLoopBackOff'");
+    record(history, "window", "db-0", "'down_us':@900,'up_us':@300,'reason':'OOMKilled'");
     EXPECT(markdown(history, whole_statefulset), "!CrashLoopBackOff");
-    EXPECT(exported_events(history, whole_statefulset), "CrashLoopBackOff");
+    EXPECT(exported_events(history, whole_statefulset), "CrashLoopBackOff", "at least 1m40s", "!OOMKilled");
+}
+
+static void a_new_recorder_does_not_show_the_failed_probes_of_a_start(void **state)
+{
+    reconstruct(*state, 1);
+    record(*state, "warnings", "db-0",
+           "'uid':'db-0','warnings':[{'reason':'Unhealthy','count':3,'first_us':@390,'last_us':@360}]");
+    EXPECT(markdown(*state, whole_statefulset), "!## The time that nobody recorded");
+}
+
+static void a_new_recorder_shows_a_failure_without_a_duration(void **state)
+{
+    reconstruct(*state, 1);
+    record(*state, "warnings", "db-0",
+           "'uid':'a','warnings':[{'reason':'BackOff','container':'db','count':3,'first_us':@900,'last_us':@"
+           "500}]");
+    EXPECT(markdown(*state, whole_statefulset), "## The time that nobody recorded", "3 times");
 }
 
 static void the_headline_of_a_reconstruction_names_the_pods_that_are_not_ready(void **state)
@@ -2270,6 +2289,52 @@ static void a_leader_that_returns_knows_what_it_saw_as_a_standby(void **state)
     EXPECT(history_take(history), "db-0 was placed on node-2", "unobserved", "!by another client");
 }
 
+static void a_leader_that_stops_with_a_full_disk_leaves_a_gap(void **state)
+{
+    struct history *history = *state;
+    write_incident(history);
+    journal_set_watched(history->fixture.journal, "NeoSet", now(history));
+    pass(history, 600);
+    journal_fixture_stop(&history->fixture);
+    env_sim_run_for(history->fixture.env, 5 * US_PER_S);
+    journal_fixture_open(&history->fixture);
+    lead(history, 2);
+    EXPECT(markdown(history, whole_set), "between 2026-11-30T07:00:55", "could not write its journal");
+}
+
+static void no_change_is_offered_from_before_another_replicas_term(void **state)
+{
+    struct history *history = *state;
+    history_end(history, begin(history, "rollout", "helm", "db:2"), "completed", NULL);
+    crash_and_start(history);
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
+    pass(history, 60);
+    lead(history, 3);
+    pass(history, 60);
+    down(history, 0, "db-0");
+    crash_pod(history, 0, "db-0");
+    pass(history, 30);
+    EXPECT(markdown(history, whole_set), "**First:**",
+           "| A gap in the record until 07:01:05, which can hide the last change", "!before the incident");
+}
+
+static void a_state_ends_where_another_replicas_term_hides_its_change(void **state)
+{
+    struct history *history = *state;
+    record(history, "member", "db-0", RUNS("a", "db:1", "") READY ",'since_us':@0");
+    crash_and_start(history);
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
+    pass(history, 600);
+    lead(history, 3);
+    record(history, "member", "db-0", RUNS("b", "db:1", "") READY ",'since_us':@100");
+    open_for_reading(history, NULL);
+    history->audit.look.format = SHEET_CSV;
+    assert_int_equal(audit_export_members(&history->audit, &(struct audit_filter){0}, NULL), 0);
+    EXPECT(history_take(history), "\"db-0\",0.000000,\"ready\"", "!505.000000");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -2282,6 +2347,10 @@ int main(void)
         TEST(a_failover_needs_both_journals),
         TEST(the_journal_of_a_standby_is_not_a_quiet_time),
         TEST(a_run_that_dies_as_it_takes_the_lease_is_no_other_controller),
+        TEST(a_leader_that_stops_with_a_full_disk_leaves_a_gap),
+        TEST(no_change_is_offered_from_before_another_replicas_term),
+        TEST(a_state_ends_where_another_replicas_term_hides_its_change),
+        TEST(a_new_recorder_does_not_show_the_failed_probes_of_a_start),
         TEST(a_run_that_dies_as_a_standby_hides_no_other_controller),
         TEST(a_leader_that_returns_knows_what_it_saw_as_a_standby),
         TEST(a_pruned_range_is_stated),
@@ -2373,7 +2442,8 @@ int main(void)
         TEST(a_pod_that_the_kubelet_refuses_is_not_called_evicted),
 
         TEST(a_reconstruction_concludes_nothing),
-        TEST(the_exports_keep_the_estimates_that_the_page_omits),
+        TEST(the_exports_have_proven_times_and_no_stored_window),
+        TEST(a_new_recorder_shows_a_failure_without_a_duration),
         TEST(the_headline_of_a_reconstruction_names_the_pods_that_are_not_ready),
         TEST(a_terminating_pod_can_still_be_ready),
         TEST(an_event_of_a_replaced_pod_is_not_its_successors),

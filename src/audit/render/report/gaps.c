@@ -6,6 +6,7 @@
 #include "audit/load/record.h"
 #include "audit/tell/wording.h"
 #include "audit/times.h"
+#include "journal/members.h"
 
 struct remarks {
     const struct audit *audit;
@@ -86,4 +87,35 @@ int gaps_say_and_pass(struct audit *audit, const struct audit_filter *filter, ga
 int gaps_say(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     return gaps_say_and_pass(audit, filter, NULL, NULL, err);
+}
+
+static bool take_past(void *past, const struct journal_entry *note)
+{
+    CLEANUP_JSON cJSON *detail = record_detail(note);
+    ((struct reconstruction *)past)->until_us = note->at_us;
+    ((struct reconstruction *)past)->events_us = json_int64_or(detail, MEMBER_EVENTS_US, 0);
+    return false;
+}
+
+int gaps_say_for_export(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    int r = gaps_say(audit, filter, err);
+    if (audit->look.format == SHEET_CALLBACK || str_equal(filter->object, "NeoSet"))
+        return r;
+    struct reconstruction past = {0};
+    for (size_t i = 0; r == 0 && !past.until_us && i < audit->count; i++) {
+        const struct audit_journal *journal = &audit->journals[i];
+        const struct journal_entry_filter notes = {.kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE),
+                                                   .action = MEMBER_NOTE_PAST,
+                                                   .object = "StatefulSet",
+                                                   .namespace = filter->namespace,
+                                                   .since_us = filter->since_us,
+                                                   .until_us = journal->recording_us + HOUR_US};
+        if (journal->records_statefulsets && !journal->is_temporary) /* --reconstruct has said it */
+            r = journal_read_entries(journal->reader, &notes, take_past, &past, err);
+    }
+    CLEANUP_FREE char *text = past.until_us ? past_describe(audit, past) : NULL;
+    if (text)
+        audit_say(audit, "%s", text);
+    return r;
 }

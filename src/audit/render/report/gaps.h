@@ -11,3 +11,5 @@ int gaps_say(struct audit *audit, const struct audit_filter *filter, struct erro
 /* The same, for a caller that needs the gaps too. */
 int gaps_say_and_pass(struct audit *audit, const struct audit_filter *filter, gap_each *each, void *context,
                       struct error **err);
+/* As gaps_say(), and says so if the range has a time that a recorder reconstructed when it began. */
+int gaps_say_for_export(struct audit *audit, const struct audit_filter *filter, struct error **err);
