@@ -1,7 +1,7 @@
 {{/* These replace the rules of the ClusterRole neoset-controller. rbac.yaml and resize/rbac.yaml give their reasons. */}}
 {{- define "neoset.volumesOnlyRules" }}
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, patch]}
-- {apiGroups: [""], resources: [events], verbs: [create, patch]}
+- {apiGroups: [""], resources: [events], verbs: [create, patch, list]}
 - {apiGroups: [""], resources: [pods, resourcequotas], verbs: [list]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [apps], resources: [controllerrevisions], verbs: [list]}

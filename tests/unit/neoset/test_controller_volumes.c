@@ -142,6 +142,74 @@ static void an_expansion_that_does_not_end_is_called_stalled(void **state)
     assert_nothing_is_open(scene);
 }
 
+static void set_resizer(struct scene *scene, const char *claim, const char *behaviour)
+{
+    CLEANUP_FREE char *patch =
+        xasprintf("{\"metadata\":{\"annotations\":{\"kubesim.neo.io/resizer\":\"%s\"}}}", behaviour);
+    merge(scene, claim, patch);
+}
+
+static void a_size_that_fails_on_a_full_pool_reaches_one_pvc(void **state)
+{
+    struct scene *scene = run_with_claims(state, MOUNT);
+    set_resizer(scene, CLAIM(0), "pool-full");
+    fault(scene, "500,verb=list,resource=events,times=12"); /* for longer than the first PVC is awaited */
+    set_size(scene, "20Ti");
+    pass(scene, 300 * US_PER_S);
+    assert_int_equal(count_requests(scene, "20Ti"), 1);
+    assert_true(set_condition_is(scene, "Stalled", "True"));
+    assert_says(scene, "data-mysql-0 stays stuck until its storage pool has room for 20Ti");
+    assert_says(scene, "resize expand pvc/NAME");
+
+    set_size(scene, "20Gi");
+    pass(scene, 20 * US_PER_S);
+    assert_int_equal(count_requests(scene, "20Gi"), 3);
+    assert_says(scene, "data-mysql-0 stays stuck");
+    set_resizer(scene, CLAIM(0), "ok");
+    pass(scene, 600 * US_PER_S);
+    assert_true(set_condition_is(scene, "Ready", "True"));
+}
+
+static void without_the_permission_to_list_events_no_pool_counts_as_full(void **state)
+{
+    struct scene *scene = run_with_claims(state, MOUNT);
+    set_resizer(scene, CLAIM(0), "pool-full");
+    fault(scene, "403,verb=list,resource=events,times=0");
+    set_size(scene, "2Gi");
+    pass(scene, 60 * US_PER_S);
+    assert_int_equal(count_requests(scene, "2Gi"), 3);
+}
+
+static void only_the_controllers_own_request_follows_a_lowered_template(void **state)
+{
+    struct scene *scene = run_with_claims(state, MOUNT);
+    set_resizer(scene, CLAIM(0), "never");
+    set_resizer(scene, CLAIM(1), "never");
+    set_resizer(scene, CLAIM(2), "never");
+    merge(scene, CLAIM(2), "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"9Gi\"}}}}");
+    pass(scene, 10 * US_PER_S);
+    assert_true(set_condition_is(scene, "Ready", "True"));
+    set_size(scene, "5Gi");
+    pass(scene, 60 * US_PER_S);
+    assert_int_equal(count_requests(scene, "5Gi"), 2);
+    set_size(scene, "500Mi"); /* refused, and the accepted size falls back to 1Gi */
+    pass(scene, 10 * US_PER_S);
+    set_size(scene, "2Gi");
+    pass(scene, 60 * US_PER_S);
+    assert_int_equal(count_requests(scene, "2Gi"), 2);
+    assert_int_equal(count_requests(scene, "9Gi"), 1);
+}
+
+static void a_driver_that_expands_only_detached_volumes_is_named(void **state)
+{
+    struct scene *scene = run_with_claims(state, MOUNT);
+    set_resizer(scene, CLAIM(0), "in-use");
+    set_size(scene, "2Gi");
+    pass(scene, 60 * US_PER_S);
+    assert_says(scene, "data-mysql-0: the storage driver waits for the volume to be detached");
+    assert_int_equal(count_requests(scene, "2Gi"), 1);
+}
+
 static void a_claim_that_no_container_mounts_gets_a_warning_for_each_spec(void **state)
 {
     struct scene *scene = run_with_claims(state, OTHER_MOUNT);
@@ -166,6 +234,10 @@ int main(void)
         scene_test(without_the_permission_to_list_quotas_the_api_server_decides),
         scene_test(a_volume_that_has_the_new_size_is_left_alone),
         scene_test(an_expansion_that_does_not_end_is_called_stalled),
+        scene_test(a_size_that_fails_on_a_full_pool_reaches_one_pvc),
+        scene_test(without_the_permission_to_list_events_no_pool_counts_as_full),
+        scene_test(only_the_controllers_own_request_follows_a_lowered_template),
+        scene_test(a_driver_that_expands_only_detached_volumes_is_named),
         scene_test(a_claim_that_no_container_mounts_gets_a_warning_for_each_spec),
         scene_test(a_block_device_counts_as_mounted),
     };

@@ -71,6 +71,7 @@ void observations_free(struct observations *observed)
     free(observed->dry_run_message);
     json_delete(observed->admissions);
     budget_free(observed->budget);
+    json_delete(observed->resize_events);
     free(observed);
 }
 
@@ -83,6 +84,28 @@ void neoset_note_budget(struct observations *observed, struct budget *budget)
 const struct budget *observed_budget(const struct observations *observed, const char *name)
 {
     return observed->budget && str_equal(observed->budget->name, name) ? observed->budget : NULL;
+}
+
+void neoset_note_resize_events(struct observations *observed, cJSON *events)
+{
+    json_delete(observed->resize_events);
+    observed->resize_events = events;
+    observed->awaits_resize_events = false;
+}
+
+void neoset_await_resize_events(struct observations *observed)
+{
+    observed->awaits_resize_events = true;
+}
+
+const cJSON *observed_resize_events(const struct observations *observed)
+{
+    return observed->resize_events;
+}
+
+bool observed_awaits_resize_events(const struct observations *observed)
+{
+    return observed->awaits_resize_events;
 }
 
 /* --- prefetch pods -------------------------------------------------------------------------------------- */

@@ -23,6 +23,8 @@ struct observations {
     struct prefetch_observation *prefetches; /* the oldest first */
     size_t prefetch_count;
     struct budget *budget;
+    cJSON *resize_events;
+    bool awaits_resize_events;
     char *dry_run_revision;
     char *dry_run_message;
     cJSON *admissions;  /* by key, or NULL */
