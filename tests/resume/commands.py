@@ -191,7 +191,7 @@ class Expand(Command):
         return ["resize", "expand", "sts/db", "--size", f"{self.gibibytes}Gi"]
 
     def scale(self) -> None:
-        """Waits for the new pod's PVC, because the command refuses one that is not Bound."""
+        """Waits for the new pod's PVC, because the command cannot expand one that is not Bound."""
         super().scale()
         eventually(lambda: require(self.cluster.all(PVC).get("data-db-2", {}).get("status", {}).get("phase") == "Bound",
                                    "the new pod's PVC is not Bound"))

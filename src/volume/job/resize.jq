@@ -157,7 +157,8 @@ def is_resizing:
 def retry_message:
     (select(is_resizing or (is_being_expanded and .status.allocatedResourceStatuses.storage == "ControllerResizeInProgress"))
      | condition("ControllerResizeError") | .message // "none" | gsub("[[:cntrl:]]"; " ")
-     | "the storage driver reported an error and will retry; driver message: \(.[:256])")
+     | (if contains("code = FailedPrecondition") then "waits for the volume to be detached" else "reported an error and will retry" end) as $state
+     | "the storage driver \($state); driver message: \(.[:256])")
     // (select(is_resizing) | "the storage driver has not finished (for errors, see `kubectl describe pvc`)");
 
 # The Job lowers no request: a Job that is retried may be older than the one that made it.

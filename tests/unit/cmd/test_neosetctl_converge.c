@@ -298,7 +298,7 @@ static void a_full_pool_stops_the_resize_at_its_first_pvc(void **state)
     stage_write(stage, "PATCH", CLASSES "/std",
                 "{'metadata':{'annotations':{'kubesim.neo.io/resizer':'pool-full'}}}");
     expect_resize(stage, "converge", IN_TIME, 1, "PVC data-db-0: 1Gi -> 2Gi", "data-db-0 stays stuck");
-    expect_resize(stage, "converge", IN_TIME, 1, "", "data-db-0 stays stuck");
+    expect_resize(stage, "converge", IN_TIME, 1, "", "ResourceExhausted desc = pool is full");
     CLEANUP_JSON cJSON *second = stage_get(stage, CLAIMS "/data-db-1");
     assert_string_equal(json_path_str(second, "spec", "resources", "requests", "storage", NULL), "1Gi");
 }

@@ -313,6 +313,10 @@ run_scenes() {
         allocatedResourceStatuses: {storage: "ControllerResizeInProgress"},
         conditions: [{type: "ControllerResizeError", status: "True", message: "rate\nlimit"}]}'; run_script "$shell"
     expect "nothing is deleted while the driver retries" 1 "will retry; driver message: rate limit" "grow data-db-1"
+    scene attached '.claims[0].spec.resources.requests.storage = "2Gi" | .claims[0].status += {allocatedResources: {storage: "2Gi"},
+        allocatedResourceStatuses: {storage: "ControllerResizeInProgress"},
+        conditions: [{type: "ControllerResizeError", status: "True", message: "code = FailedPrecondition"}]}'; run_script "$shell"
+    expect "nor while it waits for a detach" 1 "waits for the volume to be detached" "grow data-db-1"
     scene resizing '.claims[0].spec.resources.requests.storage = "2Gi" |
         .claims[0].status += {capacity: {storage: "1Gi"}, conditions: [{type: "Resizing", status: "True"}]}'; run_script "$shell"
     expect "nor while an older cluster says only Resizing" 1 "the storage driver has not finished" "grow data-db-1"
