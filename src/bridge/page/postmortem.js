@@ -16,6 +16,7 @@ const problems = new Map();
 /**
  * @param {string} kind
  * @param {Row} row
+ * @returns {HTMLElement | false}
  */
 export function postmortemLinks(kind, row) {
   if (!row.has_postmortem) return false;

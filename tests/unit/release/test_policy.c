@@ -31,6 +31,8 @@ static void only_an_object_that_the_release_applied_is_pruned(void **state)
          false},
         {POLICY(" Keep"), KUBE_STATEFULSET, false},
         {POLICY("delete"), KUBE_STATEFULSET, true},
+        {"metadata: {name: gitlab-chart-info}", KUBE_CONFIGMAP, false},
+        {"metadata: {name: gitlab-settings}", KUBE_CONFIGMAP, true},
     };
     CLEANUP_JSON cJSON *core = row_parse("{metadata: {uid: core}}");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -96,6 +98,30 @@ TABLE(outside_its_namespace_a_release_needs_the_administrators_consent)
     }
 }
 
+#define OF_HELM(name, namespace)                                                                             \
+    "annotations: {meta.helm.sh/release-name: " name ", meta.helm.sh/release-namespace: " namespace "}"
+
+TABLE(only_the_helm_release_of_the_same_name_is_taken_over)
+{
+    static const struct {
+        const char *metadata;
+        bool is_of_other;
+    } rows[] = {
+        {"namespace: own", false},
+        {"namespace: own, " OF_HELM("gitlab", "own"), false},
+        {"namespace: own, " OF_HELM("redis", "own"), true},
+        {"namespace: own, labels: {" RELEASE_UID_LABEL ": core}, " OF_HELM("redis", "own"), false},
+        {"namespace: other, " OF_HELM("gitlab", "own"), false},
+        {"namespace: other, " OF_HELM("gitlab", "other"), true},
+    };
+    CLEANUP_JSON cJSON *core = row_parse("{metadata: {name: gitlab, namespace: own}}");
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        CLEANUP_FREE char *text = xasprintf("{metadata: {%s}}", rows[i].metadata);
+        CLEANUP_JSON cJSON *live = row_parse(text);
+        row_expect_bool(text, policy_other_helm_release(core, live) != NULL, rows[i].is_of_other);
+    }
+}
+
 #define REQUESTS(size) "spec: {resources: {requests: {storage: " size "}}}"
 #define HAS(size) "status: {capacity: {storage: " size "}}"
 #define SET(size)                                                                                            \
@@ -157,6 +183,7 @@ int main(void)
         cmocka_unit_test(only_an_object_that_the_release_applied_is_pruned),
         cmocka_unit_test(data_is_never_deleted_and_permissions_are_never_applied),
         cmocka_unit_test(outside_its_namespace_a_release_needs_the_administrators_consent),
+        cmocka_unit_test(only_the_helm_release_of_the_same_name_is_taken_over),
         cmocka_unit_test(only_lowering_a_request_below_the_capacity_is_a_shrink),
         cmocka_unit_test(only_an_unmet_request_of_the_release_needs_lowering),
     };
