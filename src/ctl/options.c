@@ -203,8 +203,8 @@ static const struct option_command commands[] = {
              "Reads standard input or -f, and prints YAML. Converts the named StatefulSets, or all of them, "
              "and points their autoscalers at the NeoSets. Other objects pass through. Each NeoSet is "
              "annotated so that Helm, Flux and Argo CD do not delete it.\nIf the StatefulSet is already "
-             "running, run `neosetctl adopt` first. Otherwise those tools delete it, and all its pods, "
-             "when it leaves the manifest.",
+             "running, run `neosetctl adopt` first. Otherwise the NeoSet is refused, or Argo CD prunes the "
+             "StatefulSet with all its pods.",
          .arguments_max = OPTION_ARGUMENTS_MAX - 1},
     [INDEX_CONTINUE] =
         {.name = "continue",
@@ -397,6 +397,9 @@ static const struct option_spec specs[] = {
      .help = "recreate this StatefulSet from its manifest backup, even if that may be outdated",
      .commands = OF(CONTINUE)},
     {.name = "undo", .help = "turn the NeoSet NAME into a StatefulSet", .commands = OF(ADOPT)},
+    {.name = "allow-lookup",
+     .help = "adopt although the Helm chart looks up a StatefulSet, and will find none",
+     .commands = OF(ADOPT)},
     {.name = "patch",
      .letter = 'p',
      .value = "PATCH",

@@ -46,6 +46,3 @@ const cJSON *other_tools_application_that_misses_changes(struct other_tools *too
 /* The chart's templates that Helm 4 would damage, as "a.yaml, b.yaml", or "". They come from the manifests
  * and from the deployed release of the set. tools owns the text. */
 const char *other_tools_folded_templates(struct other_tools *tools, const cJSON *set);
-/* The path of a hook or similar field that the set has, the live NeoSet lacks, and a Helm upgrade would not
- * write, or NULL. The caller frees it. */
-char *other_tools_field_that_helm_skips(struct other_tools *tools, const cJSON *set);

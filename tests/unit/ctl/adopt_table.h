@@ -35,6 +35,7 @@ static inline int run_adopt(struct ctl_server *server, const struct options *opt
             .is_dry = option_flag(options, "dry-run"),
             .is_yaml = str_equal(format, "yaml"),
             .goes_back = option_flag(options, "undo"),
+            .allows_lookup = option_flag(options, "allow-lookup"),
             .patches = patches,
             .limit_us = limit_us,
             .confirm = option_flag(options, "yes") ? agree : decline,

@@ -83,6 +83,7 @@ static const char *const short_names[][2] = {
     {"pvc", CORE "persistentvolumeclaims"},
     {"revision", APPS "controllerrevisions"},
     {"service", CORE "services"},
+    {"secret", CORE "secrets"},
     {"node", "/api/v1/nodes"},
     {"class", "/apis/storage.k8s.io/v1/storageclasses"},
     {"pdb", "/apis/policy/v1/namespaces/default/poddisruptionbudgets"},

@@ -29,10 +29,10 @@ static void the_plan_writes_nothing(void **state)
         {"run adopt db", REFUSED, "", "create NeoSet db*into a NeoSet?*not confirmed|!journal"},
         {ADOPT YAML, DONE, "", "kind: NeoSet|!pause|!annotations"},
         {HELM ADOPT YAML, DONE, "", "helm.sh/resource-policy: keep|!adopts"},
-        {HELM ADOPT DRY, DONE, "", "note *Helm|client-side apply"},
+        {HELM ADOPT DRY, DONE, "", "note *Helm|gets the NeoSet"},
         {HELM
          "from get sts: respond metadata: {managedFields: [{manager: helm, operation: Apply}]};" ADOPT DRY,
-         DONE, "", "note *Helm|!client-side apply"},
+         DONE, "", "note *Helm|!gets the NeoSet"},
         {ARGO_CD ADOPT DRY, DONE, "", "are annotated first"},
         {"from dry create neoset: respond metadata: {creationTimestamp: null};" ADOPT DRY, DONE, "",
          "!not yet"},

@@ -71,8 +71,8 @@ static void the_neoset_has_all_that_the_statefulset_had_and_is_paused(void **sta
         "'image':'mysql:8.0'}]}},'volumeClaimTemplates':[{'apiVersion':'v1','kind':'PersistentVolumeClaim','"
         "metadata':"
         "{'name':'data'},'spec':{'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}},"
-        "'volumeMode':'Filesystem'}}],'updateStrategy':{'type':'RollingUpdate','partition':"
-        "1,'maxUnavailable':2,'inPlaceUpdateStrategy':{'readiness':'Ready'},'"
+        "'volumeMode':'Filesystem'}}],'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':"
+        "1,'maxUnavailable':2},'inPlaceUpdateStrategy':{'readiness':'Ready'},'"
         "pause':true}}}");
     CLEANUP_FREE char *text = json_print_sorted(neoset);
     CLEANUP_FREE char *expected = json_print_sorted(wanted);
@@ -490,7 +490,7 @@ static void the_strategy_carries_over_in_both_directions(void **state)
     CLEANUP_JSON cJSON *neoset = migration_neoset(set);
     change(set, "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':0,'maxUnavailable':1}}}}");
     expect_patch(migration_neoset_patch(neoset, set),
-                 "{'spec':{'updateStrategy':{'partition':null,'maxUnavailable':null}}}");
+                 "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':null,'maxUnavailable':null}}}}");
     change(set, "{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}}}");
     expect_strategy(neoset, set, "{'type':'RollingUpdate','rollingUpdate':{'partition':1}}");
     CLEANUP_JSON cJSON *on_delete = migration_neoset(set), *rolling = parse(whole);
@@ -531,21 +531,6 @@ static void the_instance_label_is_copied_for_helm_but_not_for_argo_cd(void **sta
     assert_null(kube_object_label(of_argo, "app.kubernetes.io/instance"));
 }
 
-static void the_notes_name_the_flat_fields_that_are_set(void **state)
-{
-    (void)state;
-    CLEANUP_JSON cJSON *set = parse(whole);
-    struct migration_list nested, flat;
-    migration_notes(set, &nested);
-    change(set, "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':0,'maxUnavailable':1}}}}");
-    migration_notes(set, &flat);
-    assert_int_equal(nested.count, flat.count + 2);
-    assert_non_null(strstr(nested.items[2], "spec.updateStrategy.partition keeps today's value"));
-    assert_non_null(strstr(nested.items[3], "spec.updateStrategy.maxUnavailable keeps today's value"));
-    migration_list_done(&nested);
-    migration_list_done(&flat);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -569,7 +554,6 @@ int main(void)
         cmocka_unit_test(a_round_trip_gives_back_each_strategy),
         cmocka_unit_test(the_instance_label_is_copied_for_helm_but_not_for_argo_cd),
         cmocka_unit_test(what_is_taken_off_a_set_on_its_way_out_stays_off),
-        cmocka_unit_test(the_notes_name_the_flat_fields_that_are_set),
     };
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
 }
