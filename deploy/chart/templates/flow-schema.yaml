@@ -1,4 +1,4 @@
-{{- if and .Values.enabled .Values.prioritizeLease }}
+{{- if and .Values.enabled .Values.prioritizeLease (not (include "neoset.isNamespaced" .)) }}
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:

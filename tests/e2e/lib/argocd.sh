@@ -69,6 +69,11 @@ EOF
 argocd_patch() { kubectl patch application "$tool" -n argocd --type merge -p "$1"; }
 argocd_suspend() { argocd_patch '{"spec": {"syncPolicy": {"automated": null}}}'; }
 argocd_resume() { argocd_patch '{"spec": {"syncPolicy": {"automated": {"prune": true, "selfHeal": true}}}}'; }
+# One retry, because a sync that fails holds back the next commit until it gives up.
+argocd_prune_last() {
+    argocd_patch "$(kubectl get application "$tool" -n argocd -o json |
+        jq '{spec: {syncPolicy: {syncOptions: (.spec.syncPolicy.syncOptions + ["PruneLast=true"]), retry: {limit: 1}}}}')"
+}
 # The default of server-side diff, which suits a StatefulSet but not a NeoSet.
 argocd_ignore_mutations() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/compare-options=ServerSideDiff=true; }
 argocd_fetch() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/refresh=normal; }
@@ -82,7 +87,12 @@ argocd_reports() { # health
         .operationState.phase == \"Succeeded\""
 }
 argocd_is_healthy() { argocd_reports Healthy; }
+# The revert of a refused commit needs no sync, so the last operation stays Failed.
+argocd_has_recovered() {
+    argocd_has_fetched && argocd_status '.sync.status == "Synced" and .health.status == "Healthy" and .operationState.phase != "Running"'
+}
 argocd_is_failing() { argocd_reports Degraded; }
+argocd_is_refused() { argocd_status ".operationState.message | contains(\"$1\")"; } # message
 argocd_explain() { argocd_status '{sync: .sync.status, health, resources, conditions, operation: .operationState.message}'; }
 
 argocd_actions() { k get neoset db -o json | in_network "$gitops_tools/argocd" action "$@"; }

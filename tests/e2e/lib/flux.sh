@@ -15,4 +15,6 @@ flux_is_healthy() {
 flux_fetch() { [ -n "$flux_is_suspended" ] || flux_is_healthy || true; }
 flux_has_fetched() { true; }
 flux_is_failing() { ! flux_is_healthy && grep -q "NeoSet/$tool/db status: 'Failed'" "$state/log/flux.log"; }
+flux_is_refused() { ! flux_is_healthy && grep -q "$1" "$state/log/flux.log"; } # message
+flux_has_recovered() { flux_is_healthy; }
 flux_explain() { cat "$state/log/flux.log"; }

@@ -55,6 +55,21 @@ install_neoset() { # [TREE]
     discover_crds
 } >/dev/null
 
+# After install_neoset. The API server learns of a new kind only every 30 s, and the policies are ignored until then.
+install_admission_policies() {
+    local ns=policies set='metadata: {name: a}, spec: {replicas: 0, selector: {matchLabels: {a: b}},
+        template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a}]}}}'
+    k apply --namespace '' -f deploy/admission-policy.yaml
+    k create namespace "$ns"
+    k create -f - <<<$'---\n'"{apiVersion: apps.neo.io/v1alpha1, kind: NeoSet, $set}"
+    printf '%s\n' --- "{apiVersion: apps/v1, kind: StatefulSet, $set}" >"$state/twin.yaml"
+    eventually is_twin_refused
+    k delete neoset a
+} >/dev/null
+is_twin_refused() {
+    [[ $(k create -f "$state/twin.yaml" 2>&1) == *neoset-undo-first* ]] || { k delete -f "$state/twin.yaml" && false; }
+}
+
 write_account_kubeconfig() {
     k config view --raw -o json | gojq --arg token "$(k -n neoset-system create token neoset-controller --duration 6h)" \
         '.users[].user = {token: $token} | .contexts[].context.namespace = "neoset-system"' >"$state/account.kubeconfig"
