@@ -15,7 +15,9 @@ case_metrics() {
         .spec.updateStrategy.order = ["mysql-read", "mysql"] |
         .spec.volumeClaimTemplates[].spec |= (.storageClassName = $class | .resources.requests.storage = "1Gi")' \
         deploy/example.yaml | k create -f -
-    install_release 9.9.1
+    install_release 9.9.1 'global: {test: {extraObjects: [{apiVersion: batch/v1, kind: CronJob, metadata: {name: backup},
+        spec: {schedule: "@yearly", jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}}}]}}'
+    eventually prints 0 gauge release_cronjob_failed gitlab 'cronjob="backup"'
     eventually prints 2 gauge set_replicas_ready mysql
     eventually prints 1 gauge set_volume_state mysql 'state="AsLargeAsDeclared"'
     expect "$(get deployments,statefulsets '[.items[].spec.replicas] | add')" gauge release_replicas_ready gitlab
