@@ -99,6 +99,21 @@ static void a_new_image_gets_new_files_from_its_init_container(void **state)
     assert_int_equal(method_of(old, new, input), CHANGE_RESTART);
 }
 
+#define PROXIED(proxy)                                                                                       \
+    "{\"spec\":{\"volumes\":[{\"name\":\"in\",\"secret\":{\"secretName\":\"c\"}},{\"name\":\"out\"}],"       \
+    "\"initContainers\":[{\"name\":\"render\",\"volumeMounts\":[{\"name\":\"in\"},{\"name\":\"out\"}]},"     \
+    "{\"name\":\"proxy\",\"restartPolicy\":\"Always\",\"image\":\"" proxy "\","                              \
+    "\"volumeMounts\":[{\"name\":\"out\"}]}],\"containers\":[{\"name\":\"db\",\"image\":\"db:1\"}]}}"
+
+static void a_sidecar_gets_new_files_too(void **state)
+{
+    (void)state;
+    struct change_input input = {0};
+    assert_int_equal(method_of(PROXIED("proxy:1"), PROXIED("proxy:2"), input), CHANGE_RECREATE);
+    assert_true(in_place_keep_init(&input.options, "render"));
+    assert_int_equal(method_of(PROXIED("proxy:1"), PROXIED("proxy:2"), input), CHANGE_RESTART);
+}
+
 static void a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it(void **state)
 {
     (void)state;
@@ -170,6 +185,7 @@ int main(void)
         cmocka_unit_test(each_change_has_a_method),
         cmocka_unit_test(a_hash_or_a_restart_annotation_recreates_the_pod),
         cmocka_unit_test(a_new_image_gets_new_files_from_its_init_container),
+        cmocka_unit_test(a_sidecar_gets_new_files_too),
         cmocka_unit_test(a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it),
         cmocka_unit_test(every_reason_is_listed),
         cmocka_unit_test(any_patch_of_the_spec_leaves_service),
