@@ -89,9 +89,7 @@ class CoupledGenerator(Generator):
         self.settings = replace(
             self.settings, replicas=self.pick(2, 3, 3), gate=gate, startup=self.pick(2, 2, 8), exporter=self.pick("", "1"),
             # Under OrderedReady the first member would wait for a majority for ever.
-            quorum=self.pick("majority", "majority", "none") if self.settings.policy == "Parallel" else "none",
-            # Under InPlace a gate keeps its verdict, which is an intended difference.
-            strategy="RollingUpdate" if gate else self.settings.strategy)
+            quorum=self.pick("majority", "majority", "none") if self.settings.policy == "Parallel" else "none")
 
     def mishap(self) -> str:
         ordinal = self.settings.start + self.random.randrange(max(self.settings.replicas, 1))

@@ -173,9 +173,9 @@ class Observed:
             del self.pods[ordinal]
 
     def see_service(self, ordinal: int, previous: Optional[str], is_taken_down: bool) -> None:
-        """Except under InPlace, a gate's verdict on an earlier container does not count."""
-        pod, settings = self.pods[ordinal], self.history[-1]
-        is_stale = pod.synced_container not in (None, pod.container) and settings.strategy != "unset"
+        """A gate's verdict on an earlier container does not count."""
+        pod = self.pods[ordinal]
+        is_stale = pod.synced_container not in (None, pod.container)
         if pod.is_ready and not is_taken_down and not is_stale:
             self.down_since.pop(ordinal, None)
         elif ordinal not in self.down_since:
