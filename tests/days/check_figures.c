@@ -82,6 +82,16 @@ static struct duration true_downtime(const struct check *check, struct period ra
     return sum;
 }
 
+static bool has_lost_node(const struct check *check, struct period range)
+{
+    const cJSON *row = NULL;
+    cJSON_ArrayForEach (row, check->reports->members)
+        if (str_equal(json_str(row, "reason"), "NodeLost") &&
+            period_overlaps(row_period(check->day, row, "begun", "ended"), range))
+            return true;
+    return false;
+}
+
 static void check_downtime(struct check *check, const char *what, const cJSON *row, struct period range)
 {
     for (enum figure figure = 0; figure < FIGURE_COUNT; figure++)
@@ -96,8 +106,7 @@ static void check_downtime(struct check *check, const char *what, const cJSON *r
                        str_equal(json_str(row, "bound"), "at_most") &&
                        row_seconds(row, "below_desired_s") <= 0;
     /* A node is lost some time before Kubernetes says so. */
-    bool is_lost_node =
-        str_equal(json_str(row, "reason"), "NodeLost") && str_equal(json_str(row, "bound"), "at_least");
+    bool is_lost_node = str_equal(json_str(row, "bound"), "at_least") && has_lost_node(check, range);
     bool may_be_bound = has_open_outage || is_prefetch || is_lost_node;
     if (row && !row_is_exact(row) && !may_be_bound &&
         check_is_fully_recorded(check, period_widen(range, EDGE_US)))
@@ -114,7 +123,13 @@ static void check_outage(struct check *check, const cJSON *row)
     struct period truth = truth_outage(&day->truth, period_widen(time, US_PER_S), pod[strlen("db-")] - '0');
     CLEANUP_FREE char *what = xasprintf("outage: that of %s at %s", pod, day_clock(time.since_us).text);
     /* The time for which a pod was scaled away, or had not started yet, need not be part of it. */
-    struct duration length = {.most_us = shared_us(truth, day->time), .edges = 2};
+    struct duration length = {0};
+    truth.until_us = MIN(truth.until_us, day->time.until_us);
+    truth.since_us = MAX(truth.since_us, day->time.since_us);
+    length.most_us = truth_down_us(&day->truth, truth, pod[strlen("db-")] - '0', &length.edges);
+    length.edges = MAX(length.edges, 2);
+    if (str_equal(json_str(row, "reason"), "NodeLost") && row_is_exact(row))
+        check_fail(check, "%s is exact, although its node was lost before Kubernetes noticed", what);
     /* A pod can serve for a moment between two outages, and each has its row. */
     if (time.until_us - time.since_us > 2 * US_PER_S)
         truth = truth_outage(&day->truth, period_widen(time, -US_PER_S), pod[strlen("db-")] - '0');

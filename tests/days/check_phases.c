@@ -9,6 +9,14 @@ static unsigned pod_of(const cJSON *row)
     return 1U << ((json_str(row, "pod") ?: "db-0")[strlen("db-")] - '0');
 }
 
+static bool has_time_down(const struct day *day, const cJSON *row)
+{
+    int edges = 0;
+    int64_t down_us = truth_down_us(&day->truth, row_period(day, row, "begun", "ended"),
+                                    __builtin_ctz(pod_of(row)), &edges);
+    return llabs(down_us - (int64_t)(row_seconds(row, "duration_s") * 1e6)) <= MAX(edges, 2) * EDGE_US / 2;
+}
+
 /* `reached_us` is the end of the pod's previous phase. */
 static void check_phase(struct check *check, const cJSON *row, int64_t reached_us)
 {
@@ -20,6 +28,9 @@ static void check_phase(struct check *check, const cJSON *row, int64_t reached_u
     const char *fault = NULL;
     if (is_first ? time.since_us < reached_us : time.since_us != reached_us)
         fault = "does not follow the one before";
+    else if (str_equal(json_str(row, "phase"), "folded"))
+        fault =
+            row_is_exact(row) && !has_time_down(day, row) ? "does not have the time down of its fold" : NULL;
     else if (json_str(row, "ended") &&
              llabs(row_period(day, row, "begun", "ended").until_us - time.until_us) > US_PER_MS)
         fault = "has a wrong duration";

@@ -115,6 +115,7 @@ int check_day(const struct day *day, const struct reports *reports, FILE *out)
     }
     check_figures(&check);
     check_phases(&check);
+    check_agreement(&check);
     check_claims(&check);
     check_chronology(&check);
     check_evidence(&check);

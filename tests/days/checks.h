@@ -29,6 +29,7 @@ void check_fail(struct check *check, const char *format, ...) __attribute__((for
 bool check_is_fully_recorded(const struct check *check, struct period period);
 bool check_may_be_incident(const struct day *day, const cJSON *row, struct period period);
 void check_figures(struct check *check);
+void check_agreement(struct check *check);
 void check_phases(struct check *check);
 void check_page(struct check *check);
 void check_claims(struct check *check);

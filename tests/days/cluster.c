@@ -140,10 +140,13 @@ void cluster_create_workload(struct day *day, int replicas)
     pruning_take_edit(day, false);
     create(workloads(day),
            TEXT("{apiVersion: %s, metadata: {name: db}, spec: {replicas: %d, serviceName: db,"
-                " podManagementPolicy: %s, updateStrategy: {type: %s}, selector: {matchLabels: {app: db}},"
-                " template: {metadata: {labels: {app: db}}, spec: {" CONTAINERS "}}%s}}",
+                " podManagementPolicy: %s, updateStrategy: {type: %s%s}, selector: {matchLabels: {app: db}},"
+                " template: {metadata: {labels: {app: db}%s}, spec: {%s" CONTAINERS "}}%s}}",
                 settings->is_neoset ? "apps.neo.io/v1alpha1, kind: NeoSet" : "apps/v1, kind: StatefulSet",
-                replicas, settings->is_parallel ? "Parallel" : "OrderedReady", settings->strategy, day->image,
+                replicas, settings->is_parallel ? "Parallel" : "OrderedReady", settings->strategy,
+                settings->lacks_gate ? ", inPlaceUpdateStrategy: {readinessGate: Never}" : "",
+                settings->lacks_gate ? ", annotations: {kubesim.neo.io/behaviour: slow-stop}" : "",
+                settings->lacks_gate ? "terminationGracePeriodSeconds: 15, " : "", day->image,
                 deploy_probe(day), settings->has_volumes ? CLAIMS : ""));
 }
 

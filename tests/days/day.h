@@ -14,6 +14,7 @@ struct settings {
     bool is_neoset;
     bool is_parallel;
     bool has_volumes;
+    bool lacks_gate;            /* a NeoSet's pods have no readiness gate, and take 15 s to stop */
     bool has_standbys;          /* only one pod is Ready at a time, as in Vault */
     bool is_healthy;            /* no failure is injected */
     bool is_disrupted;          /* recorders are killed and stopped */

@@ -16,6 +16,8 @@ struct reports {
 
 /* Writes the postmortem and its CSV files next to the day's journals. */
 struct reports reports_read(const struct day *day);
+/* The rows of `export outages` for this range. The caller frees them. */
+cJSON *reports_read_outages(const struct day *day, struct period range);
 void reports_done(struct reports *reports);
 
 /* Empty columns are 0 seconds, and the end of the day. */

@@ -75,6 +75,27 @@ static void the_history_of_each_day_is_true(void **state)
     assert_int_equal(right, count);
 }
 
+static void a_day_without_the_readiness_gate_is_true(void **state)
+{
+    (void)state;
+    unsigned first = number_from("SEED", 1), count = number_from("DAYS", 12), wrong = 0;
+    for (unsigned seed = first; seed < first + count; seed++) {
+        struct day *day = day_draw(seed);
+        day->settings.lacks_gate = true;
+        if (day->settings.is_neoset) {
+            day_play(day);
+            struct reports reports = reports_read(day);
+            bool is_wrong = check_day(day, &reports, stdout) > 0;
+            if (getenv("KEEP") && is_wrong)
+                keep(day, getenv("KEEP"));
+            wrong += is_wrong;
+            reports_done(&reports);
+        }
+        day_free(day);
+    }
+    assert_int_equal(wrong, 0);
+}
+
 /* Returns the number of faults. */
 static int play_day_with_lost_entries(unsigned seed, bool keeps_right_day)
 {
@@ -317,6 +338,8 @@ enum lie {
     INCIDENT,
     OUTAGE,
     DOWNTIME,
+    OTHER_OPERATION,
+    NO_OUTAGE,
     NEEDLESS_BOUND,
     HEADLINE,
     PICTURE,
@@ -367,6 +390,10 @@ static void falsify(struct reports *reports, enum lie lie)
         json_set_item(reports->phases->child, "duration_s", json_new_int64(5000));
     else if (lie == PHASE_TWICE)
         json_append_item(reports->phases, json_copy(reports->phases->child));
+    else if (lie == OTHER_OPERATION)
+        json_set_item(reports->operations->child, "outage_s", json_new_int64(5000));
+    else if (lie == NO_OUTAGE)
+        cJSON_DeleteItemFromArray(reports->outages, 0);
     else if (lie == NEEDLESS_BOUND)
         json_set_str(reports->downtime, "bound", "at_least");
     else if (lie == HEADLINE)
@@ -452,6 +479,8 @@ static void a_false_claim_is_detected(void **state)
         cJSON *lost_node = reports.incidents->child->prev;
         assert_string_equal(json_str(lost_node, "reason"), "NodeLost");
         json_set_str(lost_node, "reason", lies[i].reason ?: "NodeLost");
+        for (cJSON *row = reports.members->child; lies[i].reason && row; row = row->next)
+            json_set_str(row, "reason", lies[i].reason);
         json_set_str(lost_node, "bound", lies[i].bound ?: "at_least");
         for (cJSON *row = reports.operations->child; lies[i].verdict && row; row = row->next)
             json_set_str(row, "verdict", lies[i].verdict);
@@ -542,6 +571,7 @@ int main(void)
         cmocka_unit_test(days_with_a_lost_journal_that_were_once_wrong_are_right),
         cmocka_unit_test(a_day_with_a_pruned_journal_is_true),
         cmocka_unit_test(pruned_days_that_were_once_wrong_are_right),
+        cmocka_unit_test(a_day_without_the_readiness_gate_is_true),
         cmocka_unit_test(the_history_of_each_day_is_true)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

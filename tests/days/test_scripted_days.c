@@ -559,7 +559,7 @@ SCENARIO(the_flaps_of_a_pod_are_no_long_outage)
         day_wait(day, 40);
     }
     read_live();
-    assert_answer("SELECT count(*) FROM outages", "11");
+    assert_answer("SELECT count(*) FROM outages WHERE duration_s < 5 AND bound = 'exact'", "13");
     assert_answer("SELECT count(*) FROM events WHERE event = 'pod-up' AND duration_s < 5", "13");
     assert_null(strstr(page(), "No recovery is recorded"));
     reading.filter.is_troubled = true;
@@ -911,7 +911,7 @@ SCENARIO(a_stall_of_ten_days_is_in_the_report_of_the_last_minute)
 
 SCENARIO(an_outage_of_ten_days_is_in_the_report_of_the_last_minute)
 {
-    INSTALL(.replicas = 2, .is_neoset = str_equal(*state, "NeoSet"));
+    INSTALL(.replicas = 2, .is_neoset = is_neoset(state));
     day->failing = 1;
     day_wait(day, 60);
     read_last_minute_after_ten_days();
@@ -932,6 +932,83 @@ SCENARIO(an_export_of_a_reconstructed_time_says_what_it_has)
     reading.filter.since_us = day->time.until_us - 10 * US_PER_S;
     run("outages", SHEET_CSV);
     assert_int_equal(count_of(reading.remarks, "only what can be proven"), 0);
+}
+
+static void expect_folded_flaps_to_count(int down_s, int ready_s)
+{
+    enum { FLAPS = 60 };
+    INSTALL(.replicas = 1);
+    const int64_t begun_us = cluster_now_us(day);
+    for (int i = 0; i < FLAPS; i++) {
+        fail_probe(0, down_s);
+        day_wait(day, ready_s);
+    }
+    day_wait(day, 1000);
+    int edges = 0;
+    const int64_t true_s =
+        truth_down_us(&day->truth, (struct period){begun_us, cluster_now_us(day)}, 0, &edges) / US_PER_S;
+    assert_int_equal(edges, 2 * FLAPS);
+    const int64_t low = true_s - 2, high = true_s + 2;
+    assert_seconds("SELECT count(*) FROM phases WHERE phase = 'folded'", 1, 3);
+    assert_seconds("SELECT sum(duration_s) FROM outages WHERE bound = 'exact'", low, high);
+    assert_seconds("SELECT sum(duration_s) FROM phases WHERE outage", low, high);
+    assert_seconds("SELECT sum(duration_s) FROM events WHERE event = 'pod-up'", low, high);
+    assert_seconds("SELECT sum(none_ready_s) FROM incidents", low, high);
+    struct reports reports = reports_read(day);
+    assert_in_range(row_seconds(reports.downtime, "none_ready_s"), low, high);
+    reports_done(&reports);
+}
+
+SCENARIO(a_fold_in_which_the_pod_mostly_served_counts_its_time_down)
+{
+    expect_folded_flaps_to_count(3, 9);
+}
+
+SCENARIO(a_fold_in_which_the_pod_was_mostly_down_counts_only_that)
+{
+    expect_folded_flaps_to_count(9, 3);
+}
+
+SCENARIO(a_pod_without_the_gate_is_down_from_its_update)
+{
+    INSTALL(.replicas = 2, .is_neoset = true, .lacks_gate = true);
+    deploy("v2", 120);
+    assert_seconds("SELECT sum(duration_s) FROM phases WHERE phase = 'terminating'", 28, 32);
+    const long seconds = strtol(answer("SELECT sum(duration_s) FROM phases WHERE outage"), NULL, 10);
+    assert_seconds("SELECT sum(duration_s) FROM outages", seconds - 1, seconds + 1);
+    assert_seconds("SELECT outage_s FROM operations WHERE kind = 'rollout'", seconds - 1, seconds + 1);
+    assert_contains(page(), TEXT("## db was degraded for %ld.", seconds));
+    assert_answer(VERDICTS, "db:v2 served");
+}
+
+/* Its first note precedes the repair, and a second one names that. */
+SCENARIO(a_repair_counts_a_corrected_outage_once)
+{
+    INSTALL(.replicas = 1, .is_neoset = true);
+    for (int i = 0; i < 11; i++) {
+        fail_probe(0, 3);
+        day_wait(day, 20);
+    }
+    delete_pod(0, 60);
+    assert_answer("SELECT round(outage_s - (SELECT sum(duration_s) FROM outages WHERE whole_operation = "
+                  "o.whole_operation), 1)"
+                  " FROM operations AS o WHERE kind = 'repair'",
+                  "0.0");
+}
+
+SCENARIO(each_figure_of_a_lost_node_is_a_lower_bound)
+{
+    INSTALL(.replicas = 1, .is_neoset = is_neoset(state));
+    cluster_lose_node(day, 0, true);
+    day_wait(day, 120);
+    cluster_lose_node(day, 0, false);
+    day_wait(day, 60);
+    assert_answer("SELECT group_concat(bound) FROM outages", "at_least");
+    assert_answer("SELECT bound FROM phases WHERE outage", "at_least");
+    assert_answer("SELECT group_concat(DISTINCT bound) FROM events WHERE event LIKE '%-up'", "at_least");
+    struct reports reports = reports_read(day);
+    assert_string_equal(json_str(reports.downtime, "bound"), "at_least");
+    reports_done(&reports);
 }
 
 static void set_clock_ahead(int seconds)
@@ -1042,6 +1119,11 @@ int main(void)
         TEST_BOTH_KINDS(an_outage_of_ten_days_is_in_the_report_of_the_last_minute),
         TEST(a_stall_of_ten_days_is_in_the_report_of_the_last_minute),
         TEST(an_export_of_a_reconstructed_time_says_what_it_has),
+        TEST(a_fold_in_which_the_pod_mostly_served_counts_its_time_down),
+        TEST(a_fold_in_which_the_pod_was_mostly_down_counts_only_that),
+        TEST(a_pod_without_the_gate_is_down_from_its_update),
+        TEST_BOTH_KINDS(each_figure_of_a_lost_node_is_a_lower_bound),
+        TEST(a_repair_counts_a_corrected_outage_once),
         TEST(a_clock_that_is_ahead_invents_no_downtime),
         TEST(a_clock_that_is_behind_counts_each_outage_once),
     };

@@ -5,11 +5,21 @@
 
 #include <stdio.h>
 
+/* An update in place has changed the image, and the old container still shuts down. */
+static bool is_stopping(const cJSON *pod)
+{
+    const cJSON *specs = json_path(pod, "spec", "containers", NULL),
+                *statuses = json_path(pod, "status", "containerStatuses", NULL);
+    const char *running = statuses ? json_str(statuses->child, "image") : NULL; /* with its registry */
+    return running && specs && !str_ends_with(running, json_str(specs->child, "image") ?: "");
+}
+
 static void take_pod(struct truth *truth, int ordinal, const cJSON *pod)
 {
     snprintf(truth->uids[ordinal], sizeof(truth->uids[ordinal]), "%s", pod ? kube_object_uid(pod) : "");
     truth->now.serving &= ~(1U << ordinal);
-    if (pod && kube_object_condition_is_true(pod, "Ready") && !kube_object_is_deleting(pod))
+    if (pod && kube_object_condition_is_true(pod, "Ready") && !kube_object_is_deleting(pod) &&
+        !is_stopping(pod))
         truth->now.serving |= 1U << ordinal;
 }
 
@@ -76,4 +86,19 @@ struct period truth_outage(const struct truth *truth, struct period period, int 
             whole = (struct period){whole.until_us ? whole.since_us : down.since_us, down.until_us};
     }
     return whole;
+}
+
+int64_t truth_down_us(const struct truth *truth, struct period period, int ordinal, int *ret_edges)
+{
+    int64_t sum_us = 0;
+    bool was_down = false;
+    *ret_edges = 0;
+    for (const struct level *level = truth->levels; level < truth->levels + truth->count; level++) {
+        bool is_down = period_overlaps(level->time, period) && !(level->serving & 1U << ordinal);
+        if (is_down)
+            sum_us += MIN(level->time.until_us, period.until_us) - MAX(level->time.since_us, period.since_us);
+        *ret_edges += is_down && !was_down ? 2 : 0;
+        was_down = is_down;
+    }
+    return sum_us;
 }

@@ -18,7 +18,7 @@ struct period {
 struct level {
     struct period time;
     int desired;      /* a deleted workload keeps its number */
-    unsigned serving; /* Ready and not terminating */
+    unsigned serving; /* Ready, and neither terminating nor stopping for an update */
     unsigned started; /* desired, and has served since it became so */
 };
 
@@ -66,3 +66,5 @@ int truth_most(const struct truth *truth, struct period period, unsigned pods);
 /* From the start of the pod's first time without serving that overlaps the period, to the end of the last.
  * Zero if it served throughout. */
 struct period truth_outage(const struct truth *truth, struct period period, int ordinal);
+/* How long the pod did not serve in the period, and with how many starts and ends. */
+int64_t truth_down_us(const struct truth *truth, struct period period, int ordinal, int *ret_edges);

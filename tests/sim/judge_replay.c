@@ -170,9 +170,25 @@ static const cJSON *find_row(const struct judge *judge, const cJSON *rows, const
     return row;
 }
 
+static const cJSON *find_row_before(const struct judge *judge, const cJSON *rows, const char *pod,
+                                    int64_t at_us)
+{
+    char time[TIME_TEXT_SIZE];
+    time_format_micros(env_wall_us(judge->world->env) - (judge_now_us(judge) - at_us), time);
+    const cJSON *row = NULL, *last = NULL;
+    cJSON_ArrayForEach (row, rows)
+        if (str_equal(json_str(row, "pod"), pod) && strcmp(json_str(row, "begun"), time) <= 0)
+            last = row;
+    return last;
+}
+
 static void compare(const struct judge *judge, const cJSON *rows, const struct truth *pod, int64_t at_us)
 {
     const cJSON *row = find_row(judge, rows, pod->name, at_us);
+    /* No journal says when a thief took the Lease, so a state that ended under it is known only until the
+     * previous leader's last note. */
+    if (!row && pod->until_us != INT64_MAX && !was_recorded(judge, pod->until_us))
+        row = find_row_before(judge, rows, pod->name, at_us);
     if (json_int64_or(row, "folded", 0) > 0)
         return;
     double seconds = (double)(at_us - judge->world->begun_us) / US_PER_S;

@@ -16,15 +16,16 @@ int notes_read_failovers_outside_rollouts(struct audit *audit, const struct audi
 char *notes_reason(const struct notes *notes, bool with_outages, bool with_stall);
 
 /* The outages that overlap the filter's time range and the troubles within it, with or without an operation.
- * The filter's object is a pod or its owner. Call notes_done() in any case. */
+ * The filter's object is a pod or its owner. The outages are as their notes have them, so a report
+ * needs releases_correct() too. Call notes_done() in any case. */
 int notes_read(struct audit *audit, const struct audit_filter *filter, struct notes *ret, struct error **err);
-/* The same, with the states of those members and of their workloads. Call members_done() in any case. */
+/* The same, with the states of those members and of their workloads, which decide the outages. Call
+ * members_done() in any case. */
 int notes_read_with_members(struct audit *audit, const struct audit_filter *filter, struct notes *ret,
                             struct members *ret_members, struct error **err);
 /* The same if only the failovers and overlaps are wanted. */
 int notes_read_failovers(struct audit *audit, const struct audit_filter *filter, struct notes *ret,
                          struct error **err);
 
-/* The operation in which it was noted, or else that of its outage. An eviction is noted before the repair
- * that follows it begins. */
-struct part_ref noted_trouble_operation(const struct noted_trouble *trouble);
+/* Call it again after a change of the outages. */
+void notes_link_troubles(struct notes *notes);

@@ -15,7 +15,6 @@ int unplanned_read(struct audit *audit, struct part_ref part, struct whole_opera
 struct whole_operation failover_event(struct notes *notes, const struct failover *failover);
 /* Each failover and overlap, and each outage and trouble outside any operation, in the shape of an operation
  * without steps, oldest first. Its id is that of its first note, and its strings belong to notes.  */
-int unplanned_find(struct audit *audit, struct notes *notes, struct whole_operation **ret, size_t *ret_count,
-                   struct error **err);
+struct whole_operation *unplanned_find(struct notes *notes, size_t *ret_count);
 
 void unplanned_free(struct whole_operation *events, size_t count);

@@ -3,9 +3,10 @@
  * Runs the rules of this stage in their order, on what the journals have for a filter. */
 #pragma once
 
-#include "audit/judge/incidents.h"
 #include "audit/judge/releases.h"
 #include "audit/load/journals.h"
+
+struct incidents; /* see incidents.h */
 
 /* The incidents of the filter's workloads that overlap its time range. Call incidents_done() in any case. */
 int incidents_read(struct audit *audit, const struct audit_filter *filter, struct incidents *incidents,

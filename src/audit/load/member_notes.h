@@ -70,16 +70,17 @@ struct noted_state {
     int64_t reported_us; /* if ready_us is 0: when its kubelet first reported on it within this state, or 0 */
     int ip_changes;
     bool has_ready_condition;
-    bool is_ready;          /* and not terminating */
-    bool is_released;       /* another controller has the pod */
-    bool is_forced;         /* deleted before its kubelet had reported it stopped */
-    bool has_ended;         /* it had a final phase before any deletion */
-    bool is_gated;          /* the controller held its readiness gate closed */
-    bool is_update;         /* it begins with a deletion by the StatefulSet controller's rolling update */
-    bool lacks_object;      /* by a Warning Event, such as a ConfigMap to mount */
-    int64_t folding_us;     /* from then on, its writer may have held changes back; else 0 */
-    int64_t folded_us;      /* from then until since_us, states were left out; else 0 */
-    int64_t folded_down_us; /* how long the pod did not serve in those, or NOT_KNOWN */
+    const char *stopping_image; /* from members_find_changes(): our update in place is stopping it; or NULL */
+    bool is_ready;              /* and neither terminating nor stopping: it serves */
+    bool is_released;           /* another controller has the pod */
+    bool is_forced;             /* deleted before its kubelet had reported it stopped */
+    bool has_ended;             /* it had a final phase before any deletion */
+    bool is_gated;              /* the controller held its readiness gate closed */
+    bool is_update;             /* it begins with a deletion by the StatefulSet controller's rolling update */
+    bool lacks_object;          /* by a Warning Event, such as a ConfigMap to mount */
+    int64_t folding_us;         /* from then on, its writer may have held changes back; else 0 */
+    int64_t folded_us;          /* from then until since_us, states were left out; else 0 */
+    int64_t folded_down_us;     /* how long the pod did not serve in those, or NOT_KNOWN */
     int folded_states, folded_downs;
     struct member_container *containers;
     struct member_volume *volumes;

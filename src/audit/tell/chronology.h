@@ -20,7 +20,6 @@ struct chronology {
     const struct audit_filter *scope;
     const struct notes *notes;
     const struct incidents *incidents;
-    struct notes split; /* only the outages of the notes, with each flap apart */
     struct events events;
     struct hook_attempts hooks;
     struct restarts restarts;

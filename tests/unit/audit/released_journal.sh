@@ -77,10 +77,23 @@ correct_incident_end() {
     sed -i -e 's/10.271129Z/10.271417Z/; s/,36.862884,/,36.863172,/; s/,35.390098,/,35.390386,/' "$scratch/0.10/incidents.csv"
 }
 
+# 0.4 called the outage of a lost node's pod exact, which began before Kubernetes noticed.
+correct_lost_node() {
+    sed -i -e '/NodeLost/s/"exact"/"at_least"/' "$scratch/0.4/outages.csv"
+    sed -i -e '/,19.498115,/s/"exact"/"at_least"/' "$scratch/0.4/operations.csv"
+}
+
+# 0.10 ended an outage at the kubelet's stamp in whole seconds, before the state in which the pod served again.
+correct_outage_end() {
+    sed -i -e '/cache-1/s/15:28:01.000000Z",0.000000,/15:28:01.261685Z",0.261685,/' "$scratch/0.10/outages.csv"
+}
+
 for version in 0.{2..12}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     [ "$version" != 0.9 ] || correct_downtime
+    [ "$version" != 0.4 ] || correct_lost_node
     [ "$version" != 0.10 ] || correct_incident_end
+    [ "$version" != 0.10 ] || correct_outage_end
     both=()
     for file in "$scratch/$version"/*.db; do
         check "$version: ${file##*/} verifies" "$audit" verify --journal "$file"

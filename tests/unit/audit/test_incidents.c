@@ -4,6 +4,7 @@
  * pods meanwhile, and the journal's incidents must agree with what it saw. */
 #include "../neoset/failure_scene.h"
 
+#include "audit/judge/incidents.h"
 #include "audit/judge/judge.h"
 
 enum { SEEDS = 24 };

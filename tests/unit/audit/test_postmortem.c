@@ -2243,7 +2243,7 @@ static void a_rollback_is_not_credited_with_the_end_of_a_later_failure(void **st
     pass(*state, 100);
     outage(*state, 0, "db-0", 2, "NodeLost", 60);
     EXPECT(markdown(*state, whole_set), "07:00:55 Ready |\n| 07:00:50 | ◆ | kubectl rolled back",
-           "| 07:02:35 | db-0 | went down: NodeLost | 1m00s |  | 07:03:35 Ready |");
+           "| 07:02:35 | db-0 | went down: NodeLost | at least 1m00s |  | 07:03:35 Ready |");
 }
 
 static void crash_and_start(struct history *history)

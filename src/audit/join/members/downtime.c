@@ -23,10 +23,23 @@ static void add_fold(struct downtime *sum, struct fold_share *share, const struc
     *share = (struct fold_share){.fold = next};
 }
 
+/* A pod that counts as down in its fold was so for no longer than the fold says. */
+static void subtract_fold(struct downtime *sum, struct fold_share *share, const struct noted_state *next)
+{
+    const struct noted_state *fold = share->fold;
+    if (fold == next)
+        return;
+    if (fold) {
+        sum->none_ready_us -= MAX(share->only_us - fold->folded_down_us, 0);
+        sum->below_desired_us -= MAX(share->needed_us - fold->folded_down_us, 0);
+    }
+    *share = (struct fold_share){.fold = next};
+}
+
 void downtime_add_time(struct downtime *sum, const struct ready_levels *levels, int64_t since_us,
                        int64_t until_us)
 {
-    struct fold_share share = {0};
+    struct fold_share share = {0}, down_share = {0};
     for (const struct ready_level *level = levels_from(levels, since_us);
          level && level->since_us <= until_us; level = levels_next(levels, level)) {
         int64_t length_us = MIN(level->until_us, until_us) - MAX(level->since_us, since_us);
@@ -37,6 +50,9 @@ void downtime_add_time(struct downtime *sum, const struct ready_levels *levels, 
         add_fold(sum, &share, level->fold);
         share.only_us += level->ready == 1 ? length_us : 0;
         share.needed_us += level->ready == level->replicas ? length_us : 0;
+        subtract_fold(sum, &down_share, level->down_fold);
+        down_share.only_us += level->ready == 0 ? length_us : 0;
+        down_share.needed_us += level->ready + 1 == level->replicas ? length_us : 0;
         sum->none_ready_us += level->ready == 0 ? length_us : 0;
         sum->below_desired_us += level->is_below ? length_us : 0;
         sum->at_zero_us += level_is_at_zero(level) ? length_us : 0;
@@ -48,6 +64,7 @@ void downtime_add_time(struct downtime *sum, const struct ready_levels *levels, 
         }
     }
     add_fold(sum, &share, NULL);
+    subtract_fold(sum, &down_share, NULL);
 }
 
 static bool has_reason(const char *reasons, const char *reason)

@@ -22,6 +22,7 @@ enum phase_kind {
 struct phase {
     enum phase_kind kind;
     int64_t since_us, until_us;
+    int64_t served_us;                      /* only in a fold */
     const struct noted_state *first, *last; /* for a fold or a gap: the state after it */
 };
 
@@ -45,6 +46,9 @@ struct down_parts {
 /* Appends the workload's parts that overlap this time, by member and then oldest first. */
 void down_parts_add(struct down_parts *parts, const struct members *members, const struct workload *workload,
                     int64_t since_us, int64_t until_us);
+/* The same for the folds in which a member mostly served. */
+void down_parts_add_folds(struct down_parts *parts, const struct members *members,
+                          const struct workload *workload);
 /* Oldest first. */
 void down_parts_sort(struct down_parts *parts);
 void down_parts_done(struct down_parts *parts);
@@ -54,6 +58,11 @@ enum bound down_part_bound(const struct down_part *part);
 const char *phase_find_lower_pod(const struct workload *workload, const struct phase *phase);
 /* The init container that runs while the others wait for it, or NULL. */
 const struct member_container *state_find_running_init(const struct noted_state *state);
+
+static inline int64_t phase_length_us(const struct phase *phase)
+{
+    return MAX(phase->until_us - phase->since_us - phase->served_us, 0);
+}
 
 static inline bool phase_is_hidden(const struct phase *phase)
 {

@@ -73,8 +73,6 @@ void review_find_caveats(struct review *review);
 int review_keep_one_cluster(struct review *review, struct part_ref asked, const char *known,
                             struct error **err);
 
-/* Until when an outage counts. The member's states can show its end later than its row does. */
-int64_t review_outage_until_us(const struct review *review, const struct pod_outage *row);
 /* Its members were recorded within the scope. */
 bool review_has_workload(const struct review *review, const struct workload *workload);
 /* The first time in the range in which a controller that the report lacks had its pods, or NULL. */
