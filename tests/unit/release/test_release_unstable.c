@@ -79,9 +79,9 @@ SCENARIO(a_failover_keeps_generated_values_and_repairs_them)
 
     size_t writes = sim_server_write_count(lab.scene->server);
     uint64_t requests = kubesim_count(lab.sim).requests;
-    run_for(250);
-    /* Ten passes of 14 requests, and the watches that are renewed at random times. */
-    assert_in_range(kubesim_count(lab.sim).requests - requests, 10, 10 * 15 - 1);
+    run_for(225); /* nine passes, which end before a watch can be renewed */
+    assert_in_range(kubesim_count(lab.sim).requests - requests, 10, 9 * 14);
+    run_for(25);
     assert_int_equal(sim_server_write_count(lab.scene->server), writes);
 
     edit(SECRET, "stringData: {password: edited}");
