@@ -260,6 +260,9 @@ init_warnings() { # the init container's fields [more spec]
     grep -c 'Each new tag will recreate.*init container chown.*in-place.md' "$scratch/errors"
 }
 is "an init container with the same image" 1 "$(init_warnings "image: 'db:1'")"
+is "no advice to keep the results of one that writes configuration" "0 1" \
+    "$(init_warnings "image: 'db:1', envFrom: [{configMapRef: {name: db}}], volumeMounts: [{name: data, mountPath: /data}]"
+    ) $(grep -c 'Each new tag will recreate' "$scratch/errors")"
 is "with another image" 0 "$(init_warnings "image: 'busybox:1'")"
 is "a sidecar" 0 "$(init_warnings "image: 'db:1', restartPolicy: Always")"
 is "its results are kept" 0 "$(init_warnings "image: 'db:1'" 'updateStrategy: {inPlaceUpdateStrategy: {keepInitResults: [chown]}},')"
