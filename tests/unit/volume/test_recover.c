@@ -113,6 +113,7 @@ static void only_our_own_unmet_request_is_lowered_unasked(void **state)
         {REQUESTS("20Gi") "," BY("neosetctl"),
          OTHER("data-db-1", "20Gi") RESIZER("NodeResizePending"),
          {0, 0, 0}},
+        {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-1", "30Gi") HAS("20Gi"), {0, 0, 0}},
         {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-1", "20Gi"), {1, 1, 0}},
         {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-1", "10Gi") HAS("10Gi"), {1, 1, 0}},
         {REQUESTS("20Gi") "," BY("neosetctl"), OTHER("data-db-old-1", "20Gi") HAS("20Gi"), {1, 1, 0}},
