@@ -50,6 +50,7 @@ static const struct plant plants[] = {
     {"node-not-noted@watch-fault", REPLAY, "a member's note lacks its node"},
     {"node-not-noted@lost-journal", REPLAY, "a member's note lacks its node"},
     {"node-not-noted@clock-jump", REPLAY, "a member's note lacks its node"},
+    {"gate-closed-in-slow-start", 12, "the gate is closed again although the old container has gone"},
     {"no-upkeep-in-pause", 12, "gates stay closed in a pause"},
     {"abandoned-drain-stays", 12, "a pod that was drained and is not updated stays out of service"},
     {"eligibility-from-stable", 13, "what changes is taken from stable, not from what the pod carries"},

@@ -10,7 +10,8 @@ set_image db app:v2
 wait_until completed db
 Then each pod went through these states in order
 for pod in db-0 db-1 db-2; do
-    assert is "False app:v1, False app:v2, True app:v2" "$(pod_events | gojq -r --arg pod "$pod" '
+    # If a real node needs more than 4 s for the restart, the gate is False once more meanwhile.
+    assert matches '^False app:v1(, False app:v2, True app:v2){1,2}$' "$(pod_events | gojq -r --arg pod "$pod" '
         select(.object.metadata.name == $pod) | .object
         | "\(.status.conditions[]? | select(.type == "apps.neo.io/in-place-ready") | .status) \(.spec.containers[0].image)"' |
         uniq | paste -sd , | sed 's/,/, /g')"

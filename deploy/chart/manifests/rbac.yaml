@@ -39,7 +39,7 @@ rules:
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [pods/status]
-    # Step `gate`: the condition apps.neo.io/in-place-ready.
+    # Steps `gate` (the condition apps.neo.io/in-place-ready) and `patch-metadata` (the annotation apps.neo.io/probe).
     verbs: [patch]
   - apiGroups: [""]
     resources: [pods/resize]

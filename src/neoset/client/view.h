@@ -52,6 +52,8 @@ struct set_view {
     bool is_way_back;    /* it is a rollback to the current revision */
     bool template_waits; /* the template is rejected, or not the update revision yet */
 
+    bool is_out_of_date; /* see set_view_count_pods() */
+
     /* Set by the caller if it knows them; see ctl/status/leader.h. */
     bool is_led;
     const char *away, *away_next;  /* why no controller leads, and what to run; or NULL */
@@ -150,6 +152,9 @@ struct pod_views {
  * objects, yield hook_pod and hook_logs. */
 void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t now_us, struct pod_views *ret);
 void pod_views_done(struct pod_views *pods);
+/* Replaces the counts of the status with those of the live pods. If the status claims pods that are gone or
+ * down, as without a working controller, the message says that it is out of date. */
+void set_view_count_pods(struct set_view *set, const struct pod_views *pods, int64_t now_us);
 /* The pod that the controller names as waited for, otherwise the one in the worst state; or NULL. */
 const struct pod_view *pod_views_waited_for(const struct set_view *set, const struct pod_views *pods);
 

@@ -94,9 +94,10 @@ struct plan {
     bool is_behind_held_set;  /* see struct turn */
     int64_t release_began_us; /* in an earlier NeoSet of the group */
     enum failure failure;
-    bool retries_exhausted; /* a pod failed all its recreations */
-    bool retries_suspended; /* the pods predate the status, and were not all Ready yet */
-    int retried;            /* pods that are being recreated, or are retried */
+    bool retries_exhausted;   /* a pod failed all its recreations */
+    bool retries_suspended;   /* the pods predate the status, and were not all Ready yet */
+    char *in_place_suspended; /* why the rest of the rollout uses new pods, or NULL (classify/liveness.c) */
+    int retried;              /* pods that are being recreated, or are retried */
 
     int available; /* desired pods */
     struct disruptions disruptions;

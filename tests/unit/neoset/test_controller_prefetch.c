@@ -362,6 +362,93 @@ static void a_finished_pod_is_deleted_once_although_the_watch_lags(void **state)
                         "1");
 }
 
+/* --- pulling ahead -------------------------------------------------------------------------------------- */
+
+#define PREFETCHES                                                                                           \
+    "FROM entry WHERE kind = 'intent' AND action = 'create-pod' AND reason LIKE '%: prefetch %'"
+
+/* Two pods on two nodes. The canary has its image, and the other node's pull hangs. Returns its pod's path.
+ */
+static char *pull_ahead(struct scene *scene)
+{
+    patch_set(scene, "{\"spec\":{\"minReadySeconds\":30}}");
+    pass(scene, 30 * US_PER_S);
+    set_image(scene, "mysql:8.1");
+    for (int step = 0; step < 1000 && !str_equal(sql(scene, "SELECT count(*) " PREFETCHES), "2"); step++)
+        pass(scene, 5 * US_PER_MS);
+    pass(scene, 5 * US_PER_MS);
+    char *path =
+        xasprintf(PODS_PATH "/%s", sql(scene, "SELECT name " PREFETCHES " ORDER BY seq DESC LIMIT 1"));
+    merge(scene, path, "{\"metadata\":{\"annotations\":{\"kubesim.neo.io/behaviour\":\"node-lost\"}}}");
+    pass(scene, 5 * US_PER_S);
+    assert_int_equal(fetching(scene), 1);
+    assert_true(phase_is(scene, "Canary"));
+    return path;
+}
+
+static void the_next_node_pulls_while_the_canary_is_updated(void **state)
+{
+    struct scene *scene = begin(state, 2, "IfPossible", 300);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 5 * US_PER_S);
+    assert_true(phase_is(scene, "Canary"));
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES), "2");
+    wait_for(scene, "Completed", "mysql:8.1", 2, 60 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES), "2");
+    assert_all_is_clean(scene);
+}
+
+static void a_pull_ahead_that_is_rejected_is_no_trouble(void **state)
+{
+    struct scene *scene = begin(state, 2, "IfPossible", 300);
+    scene->program.said[0] = '\0';
+    fault(scene, "403,verb=create,resource=pods,dry=0,nth=2");
+    set_image(scene, "mysql:8.1");
+    wait_for(scene, "Completed", "mysql:8.1", 2, 60 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES), "3");
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE action = 'trouble'"), "0");
+    assert_string_equal(scene->program.said, "");
+}
+
+static void nothing_is_pulled_ahead_of_a_hook(void **state)
+{
+    struct scene *scene = begin(state, 2, "IfPossible", 300);
+    patch_set(scene, "{\"spec\":{\"hooks\":{\"afterUpdate\":{\"template\":{\"spec\":{\"containers\":["
+                     "{\"name\":\"hook\",\"image\":\"hook:done\"}]}}}}}}");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 5 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES " AND reason LIKE 'mysql-0%'"), "0");
+    wait_for(scene, "Completed", "mysql:8.1", 2, 60 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES " AND reason LIKE 'mysql-0%'"), "1");
+}
+
+static void a_lost_member_ends_a_pull_ahead(void **state)
+{
+    struct scene *scene = begin(state, 2, "IfPossible", 300);
+    free(pull_ahead(scene));
+    fault(scene, "403,verb=create,resource=pods,name=mysql-1,times=0");
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", PODS_PATH "/mysql-1", NULL, NULL, NULL), 200);
+    pass(scene, 3 * US_PER_S);
+    assert_int_equal(fetching(scene), 0);
+}
+
+static void a_pull_ahead_that_fails_is_tried_again_in_its_turn(void **state)
+{
+    struct scene *scene = begin(state, 2, "IfPossible", 300);
+    CLEANUP_FREE char *pod = pull_ahead(scene), *path = xasprintf("%s/status", pod);
+    merge(scene, path,
+          "{\"status\":{\"containerStatuses\":[{\"name\":\"mysql\",\"image\":\"mysql:8.1\",\"imageID\":\"\","
+          "\"ready\":false,\"restartCount\":0,\"state\":{\"waiting\":{\"reason\":\"ErrImagePull\"}}}]}}");
+    pass(scene, 3 * US_PER_S);
+    assert_int_equal(fetching(scene), 0);
+    for (int step = 0; step < 10000 && !phase_is(scene, "Completed"); step++) {
+        assert_true(set_condition_is(scene, "Stalled", "False"));
+        pass(scene, 50 * US_PER_MS);
+    }
+    assert_true(phase_is(scene, "Completed"));
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES), "3");
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -369,6 +456,13 @@ int main(void)
         scene_test(a_bad_tag_never_takes_a_pod_down),
         cmocka_unit_test(a_slow_registry_does_not_prolong_the_outage),
         cmocka_unit_test_setup_teardown(each_node_is_asked_once, setup_slow, teardown),
+        cmocka_unit_test_setup_teardown(the_next_node_pulls_while_the_canary_is_updated, setup_slow,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_lost_member_ends_a_pull_ahead, setup_slow, teardown),
+        cmocka_unit_test_setup_teardown(a_pull_ahead_that_fails_is_tried_again_in_its_turn, setup_slow,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_pull_ahead_that_is_rejected_is_no_trouble, setup_slow, teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_pulled_ahead_of_a_hook, setup_slow, teardown),
         scene_test(a_quota_is_no_hindrance_where_it_need_not_be),
         scene_test(a_quota_is_one_where_it_is_required),
         scene_test(never_is_as_it_was),

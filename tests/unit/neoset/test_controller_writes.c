@@ -65,6 +65,7 @@ static int setup_real_pace(void **state)
 {
     struct kubelet_options kubelet = {.seed = 1, .node_count = 5};
     kubelet_options_real(&kubelet);
+    kubelet.pull_us = US_PER_S; /* a restart of more than 4 s closes the gate a second time */
     return setup_with_kubelet(state, &kubelet);
 }
 

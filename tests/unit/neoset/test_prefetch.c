@@ -321,6 +321,7 @@ static void the_canary_alone_is_fetched_for_then_as_many_as_the_budget_lets_go(v
         json_set_str(json_get(fake_pod(fake, name), "spec"), "nodeName", node);
     }
     fake->node = NULL;
+    fake_edit(fake, "\"Recreate\"", "updateStrategy", "type", NULL); /* which pulls nothing ahead */
     fake_set_image(fake, "db:2");
     for (int turn = 0; turn < 400 && fake->counts.prefetches == 0; turn++)
         if (fake_turn(fake) == 0)

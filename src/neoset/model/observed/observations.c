@@ -140,6 +140,10 @@ void neoset_observe_prefetch(struct observations *observed, const struct cached_
     }
     if (prefetch_state_of(pod) == PREFETCH_FOUND)
         seen->found_boot_us = boot_us;
+    uint64_t uid = text_hash64(pod->uid ? pod->uid : "");
+    if (seen->uid != uid)
+        str_replace(&seen->message, NULL);
+    seen->uid = uid;
     if (!seen->message)
         seen->failing_boot_us = boot_us;
     if (pod->pull_error && !str_equal(pod->pull_error, seen->message))

@@ -24,13 +24,14 @@ struct change_input {
     const struct template_diff *diff;
     /* The rest describes the live pod. Leave it zero to classify the templates alone. */
     const struct cached_pod *pod;
-    const cJSON *revision_images;  /* those of the pod's revision, by container name */
-    bool lacks_gate;               /* the NeoSet asks for the readiness gate, and the pod has none */
-    bool lacks_claim;              /* it predates a claim template, so a new pod would lose its data */
-    bool has_other_service;        /* see cached_pod_has_other_service() */
-    bool relies_on_foreign_gate;   /* the pod has another controller's readiness gate, which counts */
-    bool is_unverified;            /* an earlier update of the pod is unfinished */
-    struct resize_progress resize; /* from resize_check() */
+    const cJSON *revision_images;   /* those of the pod's revision, by container name */
+    bool lacks_gate;                /* the NeoSet asks for the readiness gate, and the pod has none */
+    bool lacks_claim;               /* it predates a claim template, so a new pod would lose its data */
+    bool has_other_service;         /* see cached_pod_has_other_service() */
+    bool relies_on_foreign_gate;    /* the pod has another controller's readiness gate, which counts */
+    bool is_unverified;             /* an earlier update of the pod is unfinished */
+    const char *in_place_suspended; /* why this rollout restarts no more containers in place, or NULL */
+    struct resize_progress resize;  /* from resize_check() */
     /* The results of the checks in admission.h. */
     struct admission images, injection, patch, resize_admission;
 };

@@ -56,6 +56,8 @@ void completion_check(const struct cached_pod *pod, const struct pod_observation
 
 /* Whether condition 1 holds. */
 bool completion_is_seen(const struct cached_pod *pod);
+/* How long a new container can show the result of the old one's startup probe. */
+int64_t completion_startup_limit_us(const struct cached_container *container);
 /* Whether condition 4 holds for a container that has an ID. Lowers *again_boot_us if only time is missing. */
 bool completion_has_started_up(const struct cached_container *container,
                                const struct pod_observation *observation, int64_t boot_us,
