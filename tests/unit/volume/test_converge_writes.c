@@ -490,7 +490,8 @@ TABLE(each_pvc_of_an_expansion_stands_on_its_own)
 {
     static const struct resize_row rows[] = {
         {"one is Pending", NO_MANIFEST PVC(2, PENDING), ONLY("data=2Gi"), .actions = EXPAND_PVCS,
-         FAILS("*1 PVC cannot be expanded: data-db-2 1Gi -> 2Gi: is Pending: wait*the other PVCs request*")},
+         FAILS("*1 PVC cannot be expanded: data-db-2 1Gi -> 2Gi: is Pending: wait*Once data-db-2 is Bound, "
+               "run `neosetctl resize expand` again*the other PVCs request*")},
         {"each is listed once, also in a plan", NO_MANIFEST PVC(2, PENDING) PVC(3, OLD_CLASS "," PENDING),
          ONLY("data=2Gi"), MODE(PLAN), .actions = TRY_PVCS,
          FAILS(
@@ -512,6 +513,12 @@ TABLE(each_pvc_of_an_expansion_stands_on_its_own)
         {"the driver retries another size",
          NO_MANIFEST PVC(0, WITH_CONDITION("9Gi", "ControllerResizeError")), ONLY("data=2Gi"),
          .actions = EXPAND_PVC(1)},
+        {"the driver retries this size", NO_MANIFEST PVC(0, WITH_CONDITION("2Gi", "ControllerResizeError")),
+         ONLY("data=2Gi"), .actions = "wait; ",
+         .says = "PVC data-db-0: *will retry*other PVCs wait*resize expand pvc/NAME -n prod*"},
+        {"the same, and no other PVC is left",
+         NO_MANIFEST PVC(0, WITH_CONDITION("2Gi", "ControllerResizeError")) PVC(1, HAS("2Gi")),
+         ONLY("data=2Gi"), .actions = "wait; ", .says = "PVC data-db-0: *will retry"},
         {"a quota has room for one", NO_MANIFEST QUOTA("3Gi") PVC(2, PENDING), ONLY("data=2Gi"),
          .actions = TRY_PVCS, FAILS("*nothing was written*pvc/NAME")},
     };
