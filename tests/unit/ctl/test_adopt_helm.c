@@ -110,6 +110,27 @@ static void the_record_gets_the_neoset_and_is_restored_exactly(void **state)
     assert_true(json_equal(first, release) && json_equal(third, release));
 }
 
+static void a_neoset_that_a_failed_rollback_never_created_gets_the_running_spec(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *running = release_with(MANIFEST, "");
+    CLEANUP_JSON cJSON *failed =
+        release_with(PASSWORD "---\nkind: NeoSet\nmetadata: {name: db}\nspec: {replicas: 7}\n", "");
+    CLEANUP_FREE char *setup = setup_with(running);
+    CLEANUP_WORLD struct world world;
+    play(&(struct table){run_adopt, setup}, "patch secret/v1 metadata: {labels: {status: superseded}}",
+         &world);
+    add_revision(&world, 2, "failed", failed);
+    run_script(&world, ADOPT, ";");
+    assert_string_equal(buf_text(&world.writes), BEFORE "patch secret/v2; " UNPAUSE);
+    CLEANUP_JSON cJSON *adopted = stored(&world, "secret/v2");
+    assert_true(has_part(json_str(adopted, "manifest"), "kind: NeoSet*replicas: 1"));
+
+    run_script(&world, "wait 10;" UNDO, ";");
+    CLEANUP_JSON cJSON *restored = stored(&world, "secret/v2");
+    assert_true(json_equal(restored, failed));
+}
+
 static void the_write_resumes_and_a_rejection_is_a_warning(void **state)
 {
     (void)state;
@@ -192,6 +213,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_record_gets_the_neoset_and_is_restored_exactly),
         cmocka_unit_test(the_write_resumes_and_a_rejection_is_a_warning),
+        cmocka_unit_test(a_neoset_that_a_failed_rollback_never_created_gets_the_running_spec),
         cmocka_unit_test(a_record_that_needs_no_write_or_lacks_the_set_stays),
         cmocka_unit_test(a_chart_that_looks_up_a_statefulset_is_refused),
         cmocka_unit_test(only_a_call_in_an_action_is_a_lookup),
