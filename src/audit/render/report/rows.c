@@ -300,7 +300,7 @@ char *audit_change_text(const struct journal_operation_record *operation)
     if (is_unchanged(operation))
         return xasprintf("%s, unchanged", to);
     if (!*from)
-        return STEAL(to);
+        return xstrdup(to);
     return *to ? xasprintf("%s -> %s", from, to) : xasprintf("from %s", from);
 }
 
