@@ -213,10 +213,19 @@ static void add_problem(struct events *events, const struct whole_operation *ope
         events_add(events, event, "A write to %s %s %s (%s)", event.kind, event.name, fate, detail);
 }
 
+/* These are bookkeeping even if they fail, because a rollout goes on without them. */
+static bool only_saves_time(const struct activity *step)
+{
+    return entry_has_fingerprint(step->begin, "probe/") ||
+           entry_has_fingerprint(step->begin, "prefetch/ahead");
+}
+
 void events_add_step(struct events *events, const struct whole_operation *operation,
                      const struct activity *step, const struct activity *end)
 {
     const struct journal_entry *outcome = &step->step->outcome;
+    if (only_saves_time(step))
+        return;
     if (!step->step->has_outcome) {
         if (!step->step->in_flight)
             add_problem(events, operation, step, "write in doubt",

@@ -527,6 +527,43 @@ static void a_namespace_opens_with_its_downtime(void **state)
     EXPECT(markdown(history, (struct audit_filter){.namespace = "prdo"}), "no history in namespace prdo");
 }
 
+/* Refused, in conflict, confirmed after a lost response, overtaken, and never answered. */
+static void fail_in_every_way(struct history *history, int64_t operation, const char *action, const char *pod,
+                              const char *detail)
+{
+    static const struct {
+        enum journal_kind kind;
+        int attempt, http;
+    } answers[] = {{JOURNAL_REJECTED, 1, 403},
+                   {JOURNAL_REJECTED, 1, 409},
+                   {JOURNAL_APPLIED, 2, 200},
+                   {JOURNAL_OVERTAKEN, 1, 0},
+                   {JOURNAL_UNKNOWN, 1, 0}};
+    for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
+        struct journal_entry intent = {.kind = JOURNAL_INTENT,
+                                       .operation = operation,
+                                       .attempt = 1,
+                                       .action = action,
+                                       .object = "Pod",
+                                       .namespace = "prod",
+                                       .name = pod,
+                                       .detail = detail};
+        int64_t step = journal_append_intent(history->fixture.journal, &intent, "{}", 2, true);
+        history_answer(history, answers[i].kind, operation, step, answers[i].attempt, answers[i].http, NULL);
+        pass(history, 1);
+    }
+}
+
+static void a_failed_write_that_only_saves_time_is_no_problem(void **state)
+{
+    int64_t rollout = begin(*state, "rollout", "helm", "db:2");
+    fail_in_every_way(*state, rollout, "patch-metadata", "db-0", "{\"fingerprint\":\"probe/1042\"}");
+    fail_in_every_way(*state, rollout, "create-pod", "early", "{\"fingerprint\":\"prefetch/ahead\"}");
+    fail_in_every_way(*state, rollout, "create-pod", "needed", "{\"fingerprint\":\"prefetch/db:2\"}");
+    EXPECT(markdown(*state, whole_set), "A write to Pod needed was refused", "!A write to Pod db-0",
+           "!early");
+}
+
 static void a_refused_replica_is_time_below_the_desired_count(void **state)
 {
     int64_t scale = history_begin(*state, "scale", "db", "{\"from\":\"2\",\"to\":\"3\",\"replicas\":3}");
@@ -2367,6 +2404,7 @@ int main(void)
         TEST(a_repair_is_explained),
         TEST(the_cards_describe_one_event),
         TEST(a_namespace_opens_with_its_downtime),
+        TEST(a_failed_write_that_only_saves_time_is_no_problem),
         TEST(a_refused_replica_is_time_below_the_desired_count),
         TEST(a_new_set_has_no_ready_pod_only_if_its_first_replica_fails),
         TEST(pods_that_never_became_ready_are_downtime),
