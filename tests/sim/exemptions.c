@@ -39,6 +39,11 @@ static bool draws_clock_jump(const struct draw *draw)
     return draws(draw, DO_JUMP_CLOCK);
 }
 
+static bool draws_theft(const struct draw *draw)
+{
+    return draw->with_lease && draws(draw, DO_STEAL_LEASE);
+}
+
 static bool draws_recover(const struct draw *draw)
 {
     return draws(draw, DO_RECOVER);
@@ -281,6 +286,7 @@ static const struct exemption exemptions[] = {
     {"restore", WORLDS_ALL, draws_restore, was_restored},
     {"restored-pod", WORLDS_ALL, draws_restore, has_restored_pod},
     {"clock-jump", WORLDS_ALL, draws_clock_jump, has_clock_jumped},
+    {"stolen-lease", WORLDS_ALL, draws_theft, NULL},
     {"lost-node", WORLDS_ALL, draws_lost_node, has_pod_on_lost_node},
     {"old-kubelet", WORLDS_ALL, has_old_kubelet, NULL},
     {"Parallel", WORLDS_ALL, is_parallel, NULL},

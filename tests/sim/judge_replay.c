@@ -28,6 +28,7 @@ struct truth {
 
 struct blind_time {
     int64_t since_us, until_us;
+    bool has_thief; /* of the Lease */
 };
 
 /* Each run has its own process. Times are the world's. */
@@ -37,6 +38,7 @@ static struct {
     struct blind_time *blind;
     size_t blind_count;
     bool is_blind;
+    unsigned thefts; /* that have their blind time */
 } replay;
 
 static char *describe(const char *state, const char *uid, const char *revision, const char *node,
@@ -109,16 +111,33 @@ void judge_replay_look(const struct judge *judge)
     }
     bool is_blind = !has_leader || now_us <= judge->blind_until_us;
     if (is_blind && !replay.is_blind)
-        APPEND(replay.blind, replay.blind_count, (struct blind_time){now_us, INT64_MAX});
+        APPEND(replay.blind, replay.blind_count, (struct blind_time){now_us, INT64_MAX, false});
     else if (!is_blind && replay.is_blind)
         replay.blind[replay.blind_count - 1].until_us = now_us;
     replay.is_blind = is_blind;
+    if (!has_leader && judge->world->draw->with_lease && replay.thefts < judge->thefts) {
+        replay.blind[replay.blind_count - 1].has_thief = true;
+        replay.thefts = judge->thefts;
+    }
+}
+
+static bool hides(const struct blind_time *blind, int64_t at_us)
+{
+    return at_us >= blind->since_us - UNCOMMITTED_US && at_us - BLUR_US <= blind->until_us;
+}
+
+static bool ended_under_thief(const struct truth *pod)
+{
+    for (size_t i = 0; pod->until_us != INT64_MAX && i < replay.blind_count; i++)
+        if (replay.blind[i].has_thief && hides(&replay.blind[i], pod->until_us))
+            return true;
+    return false;
 }
 
 static bool was_recorded(const struct judge *judge, int64_t at_us)
 {
     for (size_t i = 0; i < replay.blind_count; i++)
-        if (at_us + UNCOMMITTED_US >= replay.blind[i].since_us && at_us - BLUR_US <= replay.blind[i].until_us)
+        if (hides(&replay.blind[i], at_us))
             return false;
     return at_us > judge->journal_lost_us && !judge->clock_jumped;
 }
@@ -187,7 +206,7 @@ static void compare(const struct judge *judge, const cJSON *rows, const struct t
     const cJSON *row = find_row(judge, rows, pod->name, at_us);
     /* No journal says when a thief took the Lease, so a state that ended under it is known only until the
      * previous leader's last note. */
-    if (!row && pod->until_us != INT64_MAX && !was_recorded(judge, pod->until_us))
+    if (!row && ended_under_thief(pod))
         row = find_row_before(judge, rows, pod->name, at_us);
     if (json_int64_or(row, "folded", 0) > 0)
         return;

@@ -50,6 +50,8 @@ static const struct plant plants[] = {
     {"node-not-noted@watch-fault", REPLAY, "a member's note lacks its node"},
     {"node-not-noted@lost-journal", REPLAY, "a member's note lacks its node"},
     {"node-not-noted@clock-jump", REPLAY, "a member's note lacks its node"},
+    {"row-ends-at-any-gap", REPLAY, "a state that ends while no controller runs has no length"},
+    {"cut-row-lacks-node@stolen-lease", REPLAY, "a row that ends at an unread term lacks its node"},
     {"gate-closed-in-slow-start", 12, "the gate is closed again although the old container has gone"},
     {"no-upkeep-in-pause", 12, "gates stay closed in a pause"},
     {"abandoned-drain-stays", 12, "a pod that was drained and is not updated stays out of service"},
