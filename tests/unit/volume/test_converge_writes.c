@@ -559,6 +559,16 @@ TABLE(a_named_pvc_is_expanded_alone)
     "events: [{reason: VolumeResizeFailed, involvedObject: {uid: c-data-db-0}, lastTimestamp: '" time "', "  \
     "message: 'rpc error: code = " code " desc = no'}],"
 #define FULL_POOL(request, size) AT_DRIVER(request, size) FAILED_WITH("ResourceExhausted", YOUNG)
+/* The resizer has just retried, and that failure has no Event yet. */
+#define AFTER_RETRY(request, size, requested, failed)                                                        \
+    PVC(0, REQUESTS(                                                                                         \
+               request) "metadata: {managedFields: [{manager: neosetctl, operation: Update, time: "          \
+                        "'2020-01-01T00:" requested                                                          \
+                        "Z', fieldsV1: {'f:spec': {'f:resources': {'f:requests': {'f:storage': {}}}}}}]}, "  \
+                        "status: {allocatedResources: {storage: " size                                       \
+                        "}, allocatedResourceStatuses: {storage: ControllerResizeInProgress}, conditions: "  \
+                        "[{type: Resizing, status: 'True', lastTransitionTime: '2020-01-01T00:20:00Z'}]}")   \
+    FAILED_WITH("ResourceExhausted", "2020-01-01T00:" failed "Z")
 #define HOLDS_OTHERS FAILS("*PVC data-db-0 stays stuck until its storage pool has room for 2Gi*pvc/NAME*")
 
 TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
@@ -567,6 +577,9 @@ TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
         {"resize expand", NO_MANIFEST, ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
          .then = FULL_POOL("2Gi", "2Gi"), .actions = TRY_PVCS "data-db-0 to 2Gi; ", HOLDS_OTHERS},
         {"a rerun", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), ONLY("data=2Gi"), HOLDS_OTHERS},
+        {"a retry", NO_MANIFEST AFTER_RETRY("2Gi", "2Gi", "14:00", "15:00"), ONLY("data=2Gi"), HOLDS_OTHERS},
+        {"an Event from before the request", NO_MANIFEST AFTER_RETRY("2Gi", "2Gi", "16:00", "15:00"),
+         ONLY("data=2Gi"), .actions = "wait 30s; " EXPAND_PVC(1)},
         {"a larger size", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), ONLY("data=3Gi"), HOLDS_OTHERS},
         {"resize converge", FULL_POOL("2Gi", "2Gi"), HOLDS_OTHERS},
         {"a GitLabCore", FULL_POOL("2Gi", "2Gi"), CONTROLLER, HOLDS_OTHERS},
@@ -597,6 +610,8 @@ TABLE(the_corrected_size_reaches_the_others)
     static const struct resize_row rows[] = {
         {"resize expand", NO_MANIFEST FULL_POOL("2Ti", "2Ti"), ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
          .then = FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_PVCS, STAYS_STUCK},
+        {"a retry", NO_MANIFEST AFTER_RETRY("2Gi", "2Ti", "16:00", "15:00"), ONLY("data=2Gi"),
+         .actions = EXPAND_PVC(1), STAYS_STUCK},
         {"resize converge recreates nothing", FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_ONE(1), STAYS_STUCK},
         {"a recovery lowers the template", SET(TEMPLATE("2Ti")) FULL_POOL("2Gi", "2Ti") PVC(1, HAS("2Gi")),
          RECOVER, .actions = "check; " RECREATE},
