@@ -67,6 +67,10 @@ static void volumes_grow_and_the_next_apply_changes_nothing(void **state)
     print_message("    %d requests for 3 claims, waiting included\n", requests);
     /* A race with the storage driver costs the patch, a read of the PVC, and the four reads of a pass. */
     requests -= 6 * count_requests(stage, "persistentvolumeclaims/.*\"code\":409");
+    /* While the driver works on a PVC, a pass also lists Events, which alone show a full pool. */
+    int event_lists = count_requests(stage, "/events.*VolumeResizeFailed");
+    assert_in_range(event_lists, 0, count_requests(stage, "\"list\".*persistentvolumeclaims"));
+    requests -= event_lists;
     /* Per PVC: dry run, expansion, annotations. The pods and the revision are annotated after one dry run. */
     assert_in_range(requests, 20, 3 * 3 + (1 + 3 + 1) + 44 + 30);
     assert_converged(stage, pods, "2Gi");
