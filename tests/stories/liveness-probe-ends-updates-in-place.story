@@ -12,7 +12,7 @@ exits_once() { # NAME
 }
 
 Given pods with a liveness probe and no startup probe
-neoset db "${probes[@]}"
+neoset db "${probes[@]}" template.spec.terminationGracePeriodSeconds=10
 wait_until settled db
 from_now
 When the canary restarts again before it is ready
@@ -20,7 +20,10 @@ exits_once db
 Then the other pods wait for it
 wait_until condition_is db InPlaceSuspended True
 assert images_are db app:v1 app:v1 app:v2
+assert why_says db 'InPlaceSuspended is True.*a startupProbe would prevent that'
 And they are recreated, each in its turn
+behave db-1 slow-stop
+wait_until 240 message_says db 'will be recreated, because container app of db-2 restarted again'
 wait_until 240 completed db
 assert lived db-2 '^1$'
 assert lived db-1 '^2$'

@@ -398,6 +398,17 @@ static void the_next_node_pulls_while_the_canary_is_updated(void **state)
     assert_all_is_clean(scene);
 }
 
+static void the_next_node_pulls_before_the_canary_is_ready(void **state)
+{
+    struct scene *scene = begin(state, 2, "IfPossible", 300);
+    merge(scene, PODS_PATH "/mysql-1",
+          "{\"metadata\":{\"annotations\":{\"kubesim.neo.io/behaviour\":\"never-ready\"}}}");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 10 * US_PER_S);
+    assert_true(phase_is(scene, "Canary"));
+    assert_string_equal(sql(scene, "SELECT count(*) " PREFETCHES), "2");
+}
+
 static void a_pull_ahead_that_is_rejected_is_no_trouble(void **state)
 {
     struct scene *scene = begin(state, 2, "IfPossible", 300);
@@ -458,6 +469,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_node_is_asked_once, setup_slow, teardown),
         cmocka_unit_test_setup_teardown(the_next_node_pulls_while_the_canary_is_updated, setup_slow,
                                         teardown),
+        cmocka_unit_test_setup_teardown(the_next_node_pulls_before_the_canary_is_ready, setup_slow, teardown),
         cmocka_unit_test_setup_teardown(a_lost_member_ends_a_pull_ahead, setup_slow, teardown),
         cmocka_unit_test_setup_teardown(a_pull_ahead_that_fails_is_tried_again_in_its_turn, setup_slow,
                                         teardown),
