@@ -39,7 +39,8 @@ When only one volume is retired
 edit db "$mounts=[$data]"
 Then that is rolled out, with a warning
 wait_until completed db
-assert event_says 'ClaimUnmounted: .*claim wal'
+# An Event is lost if the controller dies just after the write that it reports.
+if [ -z "${CRASH_AT:-}" ]; then assert event_says 'ClaimUnmounted: .*claim wal'; fi
 
 When the NeoSet goes back to its first template
 edit db "-$mounts" image=app:v1
