@@ -611,6 +611,16 @@ CASE(a_stuck_pod_is_named_with_its_node)
     assert_message("db-1 is terminating and will be recreated.");
 }
 
+CASE(a_terminating_pod_says_why_updates_in_place_have_ended)
+{
+    edit(fake_pod(fake, "db-1"), "metadata: {deletionTimestamp: unreadable}");
+    observe();
+    plan.in_place_suspended = xstrdup("container db of db-2 restarted again");
+    assert_creates("");
+    assert_message(
+        "db-1 is terminating and will be recreated, because container db of db-2 restarted again.");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, clean_up)
 
 int main(void)
@@ -641,6 +651,7 @@ int main(void)
         TEST(a_lost_pod_that_awaits_its_removal_hook_returns),
         TEST(a_pod_that_ended_without_a_reason_is_recreated),
         TEST(a_stuck_pod_is_named_with_its_node),
+        TEST(a_terminating_pod_says_why_updates_in_place_have_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
