@@ -112,6 +112,8 @@ static const struct option_command commands[] = {
              "rolls out an earlier revision, undo needs "
              "--to-revision and exits with 2 without it.\nOnly the pod template is restored. Replicas, "
              "partition, pause and volumes are unchanged, and so are pods that still run that revision. "
+             "So are ConfigMaps and Secrets: if only a hash of configuration differs, undo exits with 2 and "
+             "names the remedy. "
              "Update the manifest in your repository too, or the next `kubectl apply` rolls forward again.",
          .arguments_min = 1,
          .arguments_max = 1},
@@ -372,6 +374,9 @@ static const struct option_spec specs[] = {
      .value = "N",
      .help = "revision number from `neosetctl history`",
      .fallback_text = "the last fully rolled out revision before this one",
+     .commands = OF(UNDO)},
+    {.name = "config-restored",
+     .help = "roll back a hash of configuration, because you have restored its ConfigMap or Secret",
      .commands = OF(UNDO)},
     {.name = "dry-run",
      .help = "show what would be done without writing anything",

@@ -147,28 +147,46 @@ static void warn_of_pruned_config(struct ctl_server *server, const cJSON *set, c
     CLEANUP_FREE char *present = json_print(json_path(set, "spec", "template", NULL));
     CLEANUP_JSON cJSON *known = template_required_config(present);
     CLEANUP_JSON cJSON *needed = template_required_config(undo->template_text);
-    const char *release = kube_object_annotation(set, "meta.helm.sh/release-name");
-    const char *namespace = kube_object_annotation(set, "meta.helm.sh/release-namespace");
+    CLEANUP_FREE char *tool_undo = undo_command_of_tool(set);
     const cJSON *item = NULL;
     cJSON_ArrayForEach (item, needed) {
         const char *text = item->valuestring, *name = strchr(text, '/') + 1;
         if (json_has_str(known, text))
             continue;
-        json_append_str(known, text);
         bool is_secret = str_starts_with(text, "secret/");
         CLEANUP_FREE char *path =
             kube_path(is_secret ? KUBE_SECRET : KUBE_CONFIGMAP, server->namespace, name, NULL);
         CLEANUP_JSON cJSON *object = NULL;
         if (ctl_get(server, path, text, &object, NULL) != -ERROR_NOT_FOUND)
             continue;
-        CLEANUP_FREE char *remedy = release ? xasprintf("To restore both, run: helm rollback %s -n %s",
-                                                        release, namespace ?: server->namespace)
-                                            : xstrdup("Create it again, or deploy the earlier manifests");
+        CLEANUP_FREE char *remedy = tool_undo ? xasprintf("To restore both, run: %s", tool_undo)
+                                              : xstrdup("Create it again, or deploy the earlier manifests");
         CLEANUP_FREE char *line =
             xasprintf("revision %" PRId64 " needs %s, which does not exist, so its pods cannot start. %s",
                       undo->number, text, remedy);
         warnings_print(&server->warnings, line);
     }
+}
+
+static int check_configuration(struct ctl_server *server, const struct ctl_undo *undo, struct error **err)
+{
+    const struct undo_advice *advice = &undo->advice;
+    if (advice->is_only_hash)
+        return error_set(err, ERROR_REFUSED,
+                         "revision %" PRId64
+                         " differs only in a hash of configuration (%s), and undo restores no "
+                         "ConfigMap or Secret, so the pods would restart with the same settings; nothing was "
+                         "written. Restore the configuration with `%s`. If you have done that by hand, add "
+                         "--config-restored",
+                         undo->number, advice->hash, advice->command);
+    if (!advice->hash)
+        return 0;
+    CLEANUP_FREE char *line =
+        xasprintf("undo restores the annotation %s, but not the ConfigMap or Secret behind "
+                  "it. Restore that with `%s`",
+                  advice->hash, advice->command);
+    warnings_print(&server->warnings, line);
+    return 0;
 }
 
 /* --- the other NeoSets of its order --------------------------------------------------------------------- */
@@ -278,6 +296,8 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
         r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
     if (r == 0)
         r = ctl_undo_choose(set, revisions, number, ret, err);
+    if (r == 0 && !option_flag(options, "config-restored"))
+        r = check_configuration(server, ret, err);
     if (r == 0 && !ret->is_there) {
         other_tools_warn_of_gitops(server, set);
         warn_of_pruned_config(server, set, ret);

@@ -260,6 +260,7 @@ static void describe(const struct choice *choice, const struct cached_revision *
         if (choice->revisions[i]->template_text &&
             str_equal(choice->revisions[i]->template_digest, set->template_digest))
             ret->from_number = choice->revisions[i]->number;
+    undo_advice_make(set, to->template_text, &ret->advice);
     struct template_diff diff;
     template_diff_make(set->template_text, to->template_text, &diff);
     CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(
@@ -302,6 +303,7 @@ void ctl_undo_done(struct ctl_undo *undo)
     free(undo->digest);
     free(undo->seen_digest);
     free(undo->change);
+    undo_advice_done(&undo->advice);
     *undo = (struct ctl_undo){0};
 }
 

@@ -4,7 +4,7 @@
  * revision holds only the template, so the rest of the spec stays. No I/O. */
 #pragma once
 
-#include "base/json.h"
+#include "neoset/model/rules/undo_advice.h"
 
 struct ctl_undo {
     int64_t from_number; /* of the present template; 0 if it has no revision yet */
@@ -16,7 +16,8 @@ struct ctl_undo {
     char *seen_digest;   /* of the template at the time of this choice */
     char *change;        /* "image mysql:8.1 -> mysql:8.0", or the field that needs a new pod */
     const char *choice;  /* why this revision: "the previous revision", ... */
-    bool recreates;      /* pods are recreated, not patched */
+    struct undo_advice advice;
+    bool recreates; /* pods are recreated, not patched */
     bool is_paused;
     bool is_unproven; /* according to status, the revision never completed a rollout */
     bool is_there;    /* the NeoSet has this template already */

@@ -6,6 +6,7 @@
 
 #include "neoset/model/cache/spec.h"
 #include "neoset/model/rules/turn.h"
+#include "neoset/model/rules/undo_advice.h"
 
 struct set_view {
     const cJSON *object;
@@ -187,6 +188,8 @@ char *set_view_away(const struct set_view *set, const struct journals_view *jour
 char *pod_view_logs(const struct set_view *set, const struct pod_view *pod);
 /* The command that returns the pod to service without a controller, or NULL if it needs none. */
 char *pod_view_open_gate(const struct set_view *set, const struct pod_view *pod);
+/* How to go back to the current revision. */
+void set_view_undo_advice(const struct set_view *set, struct undo_advice *ret);
 /* The command that helps most in this state. */
 char *set_view_next(const struct set_view *set, const struct pod_views *pods,
                     const struct journals_view *journals);

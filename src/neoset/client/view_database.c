@@ -268,16 +268,17 @@ static char *next_of_turn(const struct set_view *set)
     if (rule == TURN_STALLED || rule == TURN_HELD || rule == TURN_AHEAD || rule == TURN_UNAVAILABLE)
         return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", peer,
                          set->namespace);
+    CLEANUP_UNDO_ADVICE struct undo_advice back;
+    set_view_undo_advice(set, &back);
     if (turn_rule_rejects_release(rule))
-        return xasprintf("neosetctl undo %s -n %s   (%s %s)", set->name, set->namespace, peer,
+        return xasprintf("%s   (%s; %s %s)", back.command, back.effect, peer,
                          rule == TURN_STOPPED ? "has not finished this release"
                                               : "no longer has this release");
     if (!set->is_stalled)
         return xasprintf("neosetctl status %s -n %s -w   (continues once the apply is complete)", set->name,
                          set->namespace);
     if ((rule == TURN_OTHER_RELEASE || rule == TURN_OLD_IMAGE) && is_earlier(set, other))
-        return xasprintf("neosetctl undo %s -n %s   (or deploy this release to %s too)", set->name,
-                         set->namespace, peer);
+        return xasprintf("%s   (%s; or deploy this release to %s too)", back.command, back.effect, peer);
     return xasprintf("neosetctl skip-order %s -n %s   (if you cannot deploy %s to match)", set->name,
                      set->namespace, peer);
 }

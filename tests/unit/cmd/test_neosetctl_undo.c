@@ -50,6 +50,62 @@ static cJSON *three_revisions(void)
 #define UNDONE(mark) ",'annotations':{'apps.neo.io/undo':'" mark "'}"
 #define PROVEN(names) ",'provenRevisionNames':[" names "]"
 
+#define ANNOTATED(annotations, image)                                                                        \
+    "{'metadata':{'labels':{'app':'mysql'},'annotations':{" annotations "}},"                                \
+    "'spec':{'containers':[{'name':'mysql','image':'" image "'}]}}"
+#define MD5 "'0123456789abcdef0123456789abcdef'"
+
+static void tells_a_hash_of_configuration_from_other_annotations(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *template, *hash;
+        bool is_only_hash, warns_of_data;
+    } table[] = {
+        {ANNOTATED("'checksum/config':'b'", "mysql:8.0"), "checksum/config", true, false},
+        {ANNOTATED("'example.com/config-hash':'b'", "mysql:8.0"), "example.com/config-hash", true, false},
+        {ANNOTATED("'settings':" MD5, "mysql:8.0"), "settings", true, false},
+        {ANNOTATED("'checksum/config':'b'", "mysql:8.1"), "checksum/config", false, true},
+        {ANNOTATED("'checksum/config':'b','team':'a'", "mysql:8.0"), "checksum/config", false, false},
+        {ANNOTATED("'kubectl.kubernetes.io/restartedAt':'now'", "mysql:8.0"), NULL, false, true},
+        {ANNOTATED("'rollme':" MD5, "mysql:8.0"), NULL, false, true},
+        {ANNOTATED("'git-hash':'b'", "mysql:8.0"), NULL, false, true},
+        {ANNOTATED("'vault.hashicorp.com/role':'b'", "mysql:8.0"), NULL, false, true},
+    };
+    CLEANUP_JSON cJSON *revisions = three_revisions();
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        CLEANUP_JSON cJSON *set = set_with(table[i].template, STATUS("mysql-a", "mysql-d"), "");
+        struct ctl_undo undo;
+        assert_int_equal(ctl_undo_choose(set, revisions, 1, &undo, NULL), 0);
+        assert_string_equal(undo.advice.hash ?: "", table[i].hash ?: "");
+        assert_int_equal(undo.advice.is_only_hash, table[i].is_only_hash);
+        assert_int_equal(strstr(undo.advice.effect, NEOSET_UNDO_WARNING) != NULL, table[i].warns_of_data);
+        ctl_undo_done(&undo);
+    }
+}
+
+static void names_the_way_back_of_the_deployment_tool(void **state)
+{
+    (void)state;
+    static const char *const table[][2] = {
+        {"", "kubectl edit configMap/NAME -n prod"},
+        {",'annotations':{'meta.helm.sh/release-name':'shop','meta.helm.sh/release-namespace':'ops'}",
+         "helm rollback shop -n ops"},
+        {",'annotations':{'meta.helm.sh/release-name':'shop'},'labels':{'helm.toolkit.fluxcd.io/"
+         "name':'shop'}",
+         "git revert COMMIT"},
+    };
+    CLEANUP_JSON cJSON *revisions = three_revisions();
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        CLEANUP_JSON cJSON *set = set_with(ANNOTATED("'checksum/config':'b'", "mysql:8.0"),
+                                           STATUS("mysql-a", "mysql-d"), table[i][0]);
+        struct ctl_undo undo;
+        assert_int_equal(ctl_undo_choose(set, revisions, 1, &undo, NULL), 0);
+        assert_string_equal(undo.advice.command, table[i][1]);
+        ctl_undo_done(&undo);
+    }
+}
+
 static void chooses_the_revision_that_people_mean(void **state)
 {
     (void)state;
@@ -356,6 +412,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chooses_the_revision_that_people_mean),
+        cmocka_unit_test(tells_a_hash_of_configuration_from_other_annotations),
+        cmocka_unit_test(names_the_way_back_of_the_deployment_tool),
         cmocka_unit_test(another_tools_rollout_of_an_earlier_revision_is_refused),
         cmocka_unit_test(refuses_with_a_sentence),
         cmocka_unit_test(what_was_not_seen_stable_is_gone_to_only_when_asked),

@@ -230,7 +230,7 @@ static void undo_is_named_while_a_crashing_pod_is_ready(void **state)
     pod_views_make(&set, pods, NOW_US, &views);
     CLEANUP_FREE char *next = set_view_next(&set, &views, NULL);
     pod_views_done(&views);
-    assert_non_null(strstr(next, "mysql-1 -n prod   (neosetctl undo"));
+    assert_non_null(strstr(next, "mysql-1 -n prod   (`neosetctl undo"));
 }
 
 static void names_the_command_that_helps(void **state)
@@ -246,8 +246,8 @@ static void names_the_command_that_helps(void **state)
         {"'pause':true", ROLLING, broken, "neosetctl resume mysql -n prod"},
         {"", ROLLING, broken, "kubectl describe pod mysql-1 -n prod"},
         {"", ROLLING, CRASH_LOOP("Error"), "kubectl logs --previous -c mysql mysql-1 -n prod"},
-        {"", ROLLING, CRASH_LOOP("StartError"), "kubectl describe pod mysql-1 -n prod   (neosetctl undo"},
-        {"", ROLLING, BETWEEN_CRASHES, "kubectl describe pod mysql-1 -n prod   (neosetctl undo"},
+        {"", ROLLING, CRASH_LOOP("StartError"), "kubectl describe pod mysql-1 -n prod   (`neosetctl undo"},
+        {"", ROLLING, BETWEEN_CRASHES, "kubectl describe pod mysql-1 -n prod   (`neosetctl undo"},
         {"", ROLLING, READY_POD, "neosetctl status mysql -n prod"},
         {"'partition':2", ROLLING, READY_POD,
          "kubectl patch neo/mysql -n prod --type merge -p "
