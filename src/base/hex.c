@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/hex.h"
 
+#include <openssl/crypto.h>
+#include <openssl/err.h>
+
 char *hex_encode(const uint8_t *bytes, size_t length)
 {
     static const char digits[] = "0123456789abcdef";
@@ -13,27 +16,9 @@ char *hex_encode(const uint8_t *bytes, size_t length)
     return text;
 }
 
-int hex_value(char digit)
-{
-    if (digit >= '0' && digit <= '9')
-        return digit - '0';
-    if (digit >= 'a' && digit <= 'f')
-        return digit - 'a' + 10;
-    if (digit >= 'A' && digit <= 'F')
-        return digit - 'A' + 10;
-    return -1;
-}
-
 bool hex_decode(const char *text, uint8_t *bytes, size_t length)
 {
-    if (strlen(text) != 2 * length)
-        return false;
-    for (size_t i = 0; i < length; i++) {
-        int high = hex_value(text[2 * i]);
-        int low = hex_value(text[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        bytes[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
+    bool is_valid = strlen(text) == 2 * length && OPENSSL_hexstr2buf_ex(bytes, length, NULL, text, '\0') == 1;
+    ERR_clear_error();
+    return is_valid;
 }

@@ -35,7 +35,9 @@ struct json_omission {
     const char *key;
     int depth;
 };
-int json_parse_without(const char *text, size_t length, const struct json_omission *omission,
+/* Also reads what an API server may return and json_parse() refuses. \u0000 and a lone surrogate become
+ * U+FFFD, a byte of invalid UTF-8 '?', and what is nested too deeply JSON_LOST. omission may be NULL. */
+int json_parse_lenient(const char *text, size_t length, const struct json_omission *omission,
                        cJSON **ret_tree, struct error **err);
 /* An object with one member of the text alone: the one at path (keys, NULL at the end), under its own key,
  * without what omission names below it (depth: as in the text). Reads no further than its end, so that what

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/json_read.h"
 
-#include "base/hex.h"
+#include "base/json_lost.h"
 #include "base/json_memory.h"
 #include "base/json_plain.h"
 #include "base/json_write.h"
 #include "base/utf8.h"
 
 #include <limits.h>
+#include <openssl/crypto.h>
 
 /* Bytes of a tree to a byte of its text: measured on pods and NeoSets, 3 to 5. */
 enum { TREE_TO_TEXT = 4 };
 /* A plain integer of so many digits is exact in a double. */
 enum { EXACT_DIGITS_MAX = 15 };
+enum { UNIT_BYTES = sizeof("\\u0000") - 1, REPLACEMENT = 0xFFFD };
 
 struct reader {
     const uint8_t *text;
@@ -20,6 +22,7 @@ struct reader {
     size_t at;
     int depth;
     const struct json_omission *omission; /* NULL: none */
+    bool is_lenient;                      /* see json_parse_lenient() */
     bool is_omitting;                     /* what is read now is checked, and not kept */
     cJSON nothing;                        /* the node of what is not kept */
     char **duplicate_key;                 /* optional: receives the first one */
@@ -29,9 +32,9 @@ struct reader {
 
 /* A string as it stands in the text, without its quotes. */
 struct span {
-    size_t begin;
+    const uint8_t *begin;
     size_t length;
-    bool has_escapes;
+    bool has_escapes; /* or invalid UTF-8 */
 };
 
 __attribute__((cold, noinline)) static int bad(struct reader *reader, const char *what)
@@ -63,44 +66,56 @@ static inline void skip_space(struct reader *reader)
 
 /* --- strings -------------------------------------------------------------------------------------------- */
 
-static bool hex4(const uint8_t *digits, unsigned *ret)
+/* The code of the \uXXXX at `at`, or -1. */
+static int escaped_unit(const uint8_t *at, const uint8_t *end)
 {
-    *ret = 0;
-    for (int i = 0; i < 4; i++) {
-        int value = hex_value((char)digits[i]);
+    if (end - at < UNIT_BYTES || at[0] != '\\' || at[1] != 'u')
+        return -1;
+    int code = 0;
+    for (int i = 2; i < UNIT_BYTES; i++) {
+        int value = OPENSSL_hexchar2int(at[i]);
         if (value < 0)
-            return false;
-        *ret = *ret << 4 | (unsigned)value;
+            return -1;
+        code = code << 4 | value;
     }
-    return true;
+    return code;
+}
+
+static bool is_surrogate(int code)
+{
+    return code >= 0xD800 && code <= 0xDFFF;
+}
+
+/* Reads a \uXXXX, or a surrogate pair of them, and moves *at behind it. Returns its code, or -1. */
+static int take_code(const uint8_t **at, const uint8_t *end)
+{
+    int code = escaped_unit(*at, end);
+    if (code < 0)
+        return -1;
+    *at += UNIT_BYTES;
+    int low = code >= 0xD800 && code <= 0xDBFF ? escaped_unit(*at, end) : -1;
+    if (low < 0xDC00 || low > 0xDFFF)
+        return code;
+    *at += UNIT_BYTES;
+    return 0x10000 + ((code - 0xD800) << 10 | (low - 0xDC00));
 }
 
 static int scan_escape(struct reader *reader)
 {
-    reader->at++;
+    const uint8_t *at = reader->text + reader->at++;
     if (peek(reader) != 'u') {
         if (peek(reader) == 0 || !strchr("\"\\/bfnrt", peek(reader)))
             return bad(reader, "unknown escape");
         reader->at++;
         return 0;
     }
-    unsigned code;
-    if (reader->length - reader->at < 5 || !hex4(reader->text + reader->at + 1, &code))
+    int code = take_code(&at, reader->text + reader->length);
+    if (code < 0)
         return bad(reader, "invalid \\u escape");
-    if (code == 0)
+    if (code == 0 && !reader->is_lenient)
         return bad(reader, "\\u0000 in a string");
-    reader->at += 5;
-    if (code >= 0xDC00 && code <= 0xDFFF)
-        return bad(reader, "lone surrogate");
-    if (code >= 0xD800 && code <= 0xDBFF) {
-        const uint8_t *next = reader->text + reader->at;
-        unsigned low;
-        if (reader->length - reader->at < 6 || next[0] != '\\' || next[1] != 'u' || !hex4(next + 2, &low) ||
-            low < 0xDC00 || low > 0xDFFF)
-            return bad(reader, "lone surrogate");
-        reader->at += 6;
-    }
-    return 0;
+    reader->at = (size_t)(at - reader->text);
+    return is_surrogate(code) && !reader->is_lenient ? bad(reader, "lone surrogate") : 0;
 }
 
 static void skip_plain(struct reader *reader)
@@ -127,9 +142,10 @@ __attribute__((noinline)) static int scan_rest_of_string(struct reader *reader)
             continue;
         }
         size_t sequence = utf8_sequence_length(reader->text + reader->at, reader->length - reader->at);
-        if (sequence == 0)
+        if (sequence == 0 && !reader->is_lenient)
             return bad(reader, "invalid UTF-8");
-        reader->at += sequence;
+        has_escapes = has_escapes || sequence == 0;
+        reader->at += MAX(sequence, (size_t)1);
     }
     return bad(reader, "unterminated string");
 }
@@ -139,7 +155,8 @@ static int scan_string(struct reader *reader, struct span *ret)
     size_t begin = ++reader->at;
     skip_plain(reader);
     int result = peek(reader) == '"' ? 0 : scan_rest_of_string(reader);
-    *ret = (struct span){.begin = begin, .length = reader->at - begin, .has_escapes = result > 0};
+    *ret =
+        (struct span){.begin = reader->text + begin, .length = reader->at - begin, .has_escapes = result > 0};
     if (result < 0)
         return result;
     reader->at++;
@@ -147,7 +164,7 @@ static int scan_string(struct reader *reader, struct span *ret)
 }
 
 /* One escape that was scanned; returns the place behind it. */
-static const uint8_t *put_escape(const uint8_t *at, char **to)
+static const uint8_t *put_escape(const uint8_t *at, const uint8_t *end, char **to)
 {
     static const char letters[] = "bfnrt", bytes[] = "\b\f\n\r\t";
     if (at[1] != 'u') {
@@ -155,33 +172,31 @@ static const uint8_t *put_escape(const uint8_t *at, char **to)
         *(*to)++ = letter ? bytes[letter - letters] : (char)at[1];
         return at + 2;
     }
-    unsigned code = 0, low = 0;
-    ENSURE(hex4(at + 2, &code));
-    at += 6;
-    if (code >= 0xD800 && code <= 0xDBFF) {
-        ENSURE(hex4(at + 2, &low));
-        at += 6;
-        code = 0x10000 + ((code - 0xD800) << 10 | (low - 0xDC00));
-    }
-    *to = utf8_put(*to, code);
+    int code = take_code(&at, end);
+    *to = utf8_put(*to, code == 0 || is_surrogate(code) ? REPLACEMENT : (unsigned)code);
     return at;
 }
 
 __attribute__((noinline)) static char *put_escaped(const uint8_t *at, size_t length, char *to)
 {
     for (const uint8_t *end = at + length; at < end;) {
-        if (*at == '\\')
-            at = put_escape(at, &to);
-        else
+        if (*at == '\\') {
+            at = put_escape(at, end, &to);
+        } else if (*at < 0x80) {
             *to++ = (char)*at++;
+        } else {
+            size_t sequence = utf8_sequence_length(at, (size_t)(end - at));
+            to = sequence ? mempcpy(to, at, sequence) : mempcpy(to, "?", 1);
+            at += MAX(sequence, (size_t)1);
+        }
     }
     return to;
 }
 
 /* What the string says, with its end: at most span->length + 1 bytes. */
-static void put_text(const struct reader *reader, const struct span *span, char *to)
+static void put_text(const struct span *span, char *to)
 {
-    const uint8_t *at = reader->text + span->begin;
+    const uint8_t *at = span->begin;
     char *end = span->has_escapes ? put_escaped(at, span->length, to) : mempcpy(to, at, span->length);
     *end = '\0';
 }
@@ -210,9 +225,9 @@ add_node(struct reader *reader, cJSON *parent, const struct span *key, int type,
     cJSON *node = json_memory_take_node(&reader->memory, type, key ? key->length + 1 : 0,
                                         value ? value->length + 1 : 0);
     if (key)
-        put_text(reader, key, node->string);
+        put_text(key, node->string);
     if (value)
-        put_text(reader, value, node->valuestring);
+        put_text(value, node->valuestring);
     link_node(parent, node);
     return node;
 }
@@ -273,7 +288,7 @@ __attribute__((noinline)) static int read_number(struct reader *reader, cJSON *p
         add_integer(reader, parent, key, begin);
     else
         (void)add_node(reader, parent, key, cJSON_Raw,
-                       &(struct span){.begin = begin, .length = reader->at - begin});
+                       &(struct span){.begin = reader->text + begin, .length = reader->at - begin});
     return 0;
 }
 
@@ -305,9 +320,9 @@ struct marks {
 
 /* Equal keys set the same two bits, and few others share both. A key with escapes may equal any other, so it
  * always counts as repeated. */
-static void mark_key(struct marks *marks, const struct reader *reader, const struct span *key)
+static void mark_key(struct marks *marks, const struct span *key)
 {
-    const uint8_t *bytes = reader->text + key->begin;
+    const uint8_t *bytes = key->begin;
     uint64_t hash = key->length;
     if (key->length > 0)
         hash |= (uint64_t)bytes[0] << 8 | (uint64_t)bytes[key->length / 2] << 16 |
@@ -337,17 +352,16 @@ __attribute__((noinline)) static void drop_overwritten(cJSON *object, char **dup
 static int read_value(struct reader *reader, cJSON *parent, const struct span *key);
 
 /* A key that is written with escapes is not looked at. */
-static bool key_is(const struct reader *reader, const struct span *key, const char *text)
+static bool key_is(const struct span *key, const char *text)
 {
-    return !key->has_escapes && key->length == strlen(text) &&
-           memcmp(reader->text + key->begin, text, key->length) == 0;
+    return !key->has_escapes && key->length == strlen(text) && memcmp(key->begin, text, key->length) == 0;
 }
 
 static bool is_omitted(const struct reader *reader, const cJSON *object, const struct span *key)
 {
     const struct json_omission *omission = reader->omission;
     return omission && !reader->is_omitting && reader->depth == omission->depth &&
-           key_is(reader, key, omission->key) && str_equal(object->string, omission->parent);
+           key_is(key, omission->key) && str_equal(object->string, omission->parent);
 }
 
 static int read_key(struct reader *reader, struct span *ret)
@@ -380,7 +394,7 @@ static int read_member(struct reader *reader, cJSON *object, struct marks *marks
     if (result < 0)
         return result;
     if (!reader->is_omitting)
-        mark_key(marks, reader, &key);
+        mark_key(marks, &key);
     return is_omitted(reader, object, &key) ? omit_value(reader) : read_value(reader, object, &key);
 }
 
@@ -405,13 +419,36 @@ static int read_items(struct reader *reader, cJSON *container, uint8_t end)
     }
 }
 
+/* Skips a container that is nested too deeply, without recursion. Only its strings and brackets are checked.
+ */
+__attribute__((cold, noinline)) static int lose_container(struct reader *reader, cJSON *parent,
+                                                          const struct span *key)
+{
+    size_t open = 0;
+    do {
+        uint8_t byte = peek(reader);
+        if (byte == 0)
+            return bad(reader, "unexpected end of input");
+        open += byte == '{' || byte == '[';
+        open -= byte == '}' || byte == ']';
+        if (byte != '"')
+            reader->at++;
+        else if (scan_string(reader, &(struct span){0}) < 0)
+            return -ERROR_INVALID;
+    } while (open > 0);
+    (void)add_node(reader, parent, key, cJSON_String,
+                   &(struct span){.begin = (const uint8_t *)JSON_LOST, .length = strlen(JSON_LOST)});
+    return 0;
+}
+
 /* The hottest loop of the controller. All that it calls is inlined, except for the rare cases. */
 __attribute__((flatten, noinline)) static int read_container(struct reader *reader, cJSON *parent,
                                                              const struct span *key, int type)
 {
     uint8_t end = type == cJSON_Object ? '}' : ']';
-    if (++reader->depth > JSON_DEPTH_MAX)
-        return bad(reader, "nested too deeply");
+    if (reader->depth >= JSON_DEPTH_MAX)
+        return reader->is_lenient ? lose_container(reader, parent, key) : bad(reader, "nested too deeply");
+    reader->depth++;
     cJSON *container = add_node(reader, parent, key, type, NULL);
     reader->at++;
     skip_space(reader);
@@ -449,32 +486,40 @@ static int read_value(struct reader *reader, cJSON *parent, const struct span *k
     }
 }
 
-static int read_all(struct reader *reader, cJSON *top)
+static int read_all(struct reader *reader, cJSON **ret_tree)
 {
-    int result = read_value(reader, top, NULL);
-    if (result < 0)
-        return result;
-    skip_space(reader);
-    return reader->at == reader->length ? 0 : bad(reader, "unexpected data after the value");
-}
-
-int json_read(const char *text, size_t length, const struct json_omission *omission, cJSON **ret_tree,
-              struct error **err)
-{
-    PRE(text && ret_tree);
-    struct reader reader = {
-        .text = (const uint8_t *)text, .length = length, .omission = omission, .err = err};
+    PRE(reader->text && ret_tree);
     cJSON top = {0}; /* the tree is its only child */
-    json_memory_begin(&reader.memory, MIN(length, SIZE_MAX / TREE_TO_TEXT) * TREE_TO_TEXT);
-    int result = read_all(&reader, &top);
-    json_memory_done(&reader.memory);
+    json_memory_begin(&reader->memory, MIN(reader->length, SIZE_MAX / TREE_TO_TEXT) * TREE_TO_TEXT);
+    int result = read_value(reader, &top, NULL);
+    json_memory_done(&reader->memory);
+    skip_space(reader);
+    if (result == 0 && reader->at != reader->length)
+        result = bad(reader, "unexpected data after the value");
     if (result < 0) {
         cJSON_Delete(top.child);
         return result;
     }
+    ENSURE(top.child);
     top.child->prev = NULL;
     *ret_tree = top.child;
     return 0;
+}
+
+int json_parse(const char *text, size_t length, cJSON **ret_tree, struct error **err)
+{
+    return read_all(&(struct reader){.text = (const uint8_t *)text, .length = length, .err = err}, ret_tree);
+}
+
+int json_parse_lenient(const char *text, size_t length, const struct json_omission *omission,
+                       cJSON **ret_tree, struct error **err)
+{
+    struct reader reader = {.text = (const uint8_t *)text,
+                            .length = length,
+                            .omission = omission,
+                            .is_lenient = true,
+                            .err = err};
+    return read_all(&reader, ret_tree);
 }
 
 int json_read_prefix(const char *text, size_t length, struct json_prefix *ret, struct error **err)
@@ -520,7 +565,7 @@ static int read_part(struct reader *reader, cJSON *top, const char *const *path)
         int result = read_key(reader, &key);
         if (result < 0)
             return result;
-        if (key_is(reader, &key, path[0]))
+        if (key_is(&key, path[0]))
             return path[1] ? read_part(reader, top, path + 1) : read_value(reader, top, &key);
         result = omit_value(reader);
         if (result < 0)
@@ -534,10 +579,10 @@ static int read_part(struct reader *reader, cJSON *top, const char *const *path)
     }
 }
 
-int json_read_part(const char *text, size_t length, const char *const *path,
-                   const struct json_omission *omission, cJSON **ret_tree, struct error **err)
+int json_parse_part(const char *text, size_t length, const char *const *path,
+                    const struct json_omission *omission, cJSON **ret_tree, struct error **err)
 {
-    PRE(text && ret_tree);
+    PRE(text && path && path[0] && ret_tree);
     struct reader reader = {
         .text = (const uint8_t *)text, .length = length, .omission = omission, .err = err};
     json_memory_begin(&reader.memory, 0);

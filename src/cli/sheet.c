@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/hex.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cli/sheet_parts.h"
@@ -47,51 +48,10 @@ struct sheet_cell cell_null(void)
 
 /* --- values ----------------------------------------------------------------------------------------- */
 
-/* Formats the number without printf, for speed: an export can have a million rows of twenty cells each. */
-static void add_number(struct buf *out, int64_t number)
-{
-    char digits[24];
-    size_t at = sizeof digits;
-    uint64_t rest = number < 0 ? -(uint64_t)number : (uint64_t)number;
-    do {
-        digits[--at] = (char)('0' + rest % 10);
-        rest /= 10;
-    } while (rest > 0);
-    if (number < 0)
-        digits[--at] = '-';
-    buf_add(out, digits + at, sizeof digits - at);
-}
-
-static void put_digits(char *text, unsigned count, int64_t number)
-{
-    for (; count > 0; count--, number /= 10)
-        text[count - 1] = (char)('0' + number % 10);
-}
-
 static int64_t floor_to(int64_t number, int64_t unit)
 {
     int64_t rest = number % unit;
     return number - (rest < 0 ? rest + unit : rest);
-}
-
-/* As time_format_micros, with the day's text kept from the row before. */
-static void add_time_utc(struct buf *out, struct sheet *sheet, int64_t at_us)
-{
-    int64_t day = floor_to(at_us, DAY_S * US_PER_S) / US_PER_S;
-    if (day != sheet->day || sheet->day_text[0] == '\0') {
-        char text[TIME_TEXT_SIZE];
-        time_format_seconds(day * US_PER_S, text);
-        memcpy(sheet->day_text, text, 11);
-        sheet->day = day;
-    }
-    char text[] = "2026-11-30T07:38:15.123456Z";
-    int64_t second = (at_us - day * US_PER_S) / US_PER_S;
-    memcpy(text, sheet->day_text, 11);
-    put_digits(text + 11, 2, second / 3600);
-    put_digits(text + 14, 2, second / 60 % 60);
-    put_digits(text + 17, 2, second % 60);
-    put_digits(text + 20, 6, (at_us - day * US_PER_S) % US_PER_S);
-    buf_add(out, text, sizeof text - 1);
 }
 
 void sheet_format_time(const struct sheet_look *look, int64_t at_us, char text[static 40])
@@ -110,12 +70,8 @@ void sheet_format_time(const struct sheet_look *look, int64_t at_us, char text[s
              abs(minutes) % 60);
 }
 
-static void add_time(struct buf *out, struct sheet *sheet, int64_t at_us)
+static void add_time(struct buf *out, const struct sheet *sheet, int64_t at_us)
 {
-    if (!sheet->look.local_offset_s && sheet->look.format != SHEET_SHORT) {
-        add_time_utc(out, sheet, at_us);
-        return;
-    }
     char text[40];
     sheet_format_time(&sheet->look, at_us, text);
     if (sheet->look.format == SHEET_SHORT)
@@ -127,30 +83,14 @@ static void add_time(struct buf *out, struct sheet *sheet, int64_t at_us)
 /* Seconds as a decimal number: exact, and a number for every reader. */
 static void add_seconds(struct buf *out, int64_t duration_us)
 {
-    if (duration_us < 0) {
-        buf_add_char(out, '-');
-        duration_us = -duration_us;
-    }
-    add_number(out, duration_us / US_PER_S);
-    char fraction[] = ".000000";
-    put_digits(fraction + 1, 6, duration_us % US_PER_S);
-    buf_add(out, fraction, sizeof fraction - 1);
+    buf_addf(out, "%s%lld.%06lld", duration_us < 0 ? "-" : "", llabs(duration_us / US_PER_S),
+             llabs(duration_us % US_PER_S));
 }
 
 static void add_hex(struct buf *out, const uint8_t *bytes, size_t length)
 {
-    static const char digits[] = "0123456789abcdef";
-    char text[128];
-    while (length > 0) {
-        size_t piece = MIN(length, sizeof text / 2);
-        for (size_t i = 0; i < piece; i++) {
-            text[2 * i] = digits[bytes[i] >> 4];
-            text[2 * i + 1] = digits[bytes[i] & 15];
-        }
-        buf_add(out, text, 2 * piece);
-        bytes += piece;
-        length -= piece;
-    }
+    CLEANUP_FREE char *text = hex_encode(bytes, length);
+    buf_add_text(out, text);
 }
 
 /* In the largest unit of which there are at least two: "90s", "7m", "36h", "3d". */
@@ -173,7 +113,7 @@ void sheet_add_shown(struct buf *out, struct sheet *sheet, const struct sheet_co
     char text[TIME_TEXT_SIZE];
     switch (column->type) {
     case SHEET_NUMBER:
-        add_number(out, cell->number);
+        buf_add_int64(out, cell->number);
         break;
     case SHEET_TIME:
         add_time(out, sheet, cell->number);
@@ -193,7 +133,7 @@ void sheet_add_shown(struct buf *out, struct sheet *sheet, const struct sheet_co
         break;
     case SHEET_ID:
         if (!cell->text) {
-            add_number(out, cell->number);
+            buf_add_int64(out, cell->number);
             break;
         }
         __attribute__((fallthrough));
@@ -212,7 +152,7 @@ static void add_value(struct buf *out, struct sheet *sheet, enum sheet_type type
     switch (type) {
     case SHEET_ID:
     case SHEET_NUMBER:
-        add_number(out, cell->number);
+        buf_add_int64(out, cell->number);
         break;
     case SHEET_DECIMAL:
         buf_add_text(out, cell->text);

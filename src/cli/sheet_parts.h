@@ -16,8 +16,6 @@ struct sheet {
     int64_t rows;
     const char *name_prefix;   /* NULL: none */
     struct sheet_table *table; /* NULL unless sheet_is_table() */
-    int64_t day;               /* of day_text: midnight in seconds since 1970 */
-    char day_text[12];         /* "2026-11-30T" */
 };
 
 struct sheet_table *sheet_table_make(const struct sheet *sheet);

@@ -2,10 +2,11 @@
 #include "cmd/audit_reconstruct.h"
 
 #include "audit/tell/wording.h"
+#include "env/env.h"
 #include "env/program.h"
 #include "journal/members.h"
 
-enum { WORDS_MAX = 24, LOG_BYTES_MAX = 1 << 20 };
+enum { WORDS_MAX = 24, LOG_BYTES_MAX = 16 << 20 };
 
 static int check_usage(const struct options *options, const struct audit_filter *filter, struct error **err)
 {
@@ -55,7 +56,28 @@ static int read_log(struct audit *audit, char *log, int exit_code, struct error 
         warning = warning ?: xstrdup(strstr(last, ": ") + 2);
     return error_set(err, exit_code == 64 ? ERROR_USAGE : ERROR_FAILED, "cannot read the cluster%s: %s",
                      strstr(last ?: "", "journal") ? " into a temporary journal, for which TMPDIR needs 64 MiB" : "",
-                     warning ?: last ?: "neoset-controller was killed");
+                     warning ?: last ?: "neoset-controller gave no reason");
+}
+
+struct recording {
+    struct env *env;
+    struct audit *audit;
+    struct error **err;
+    int result;
+};
+
+static void on_recorded(void *context, const struct child_result *result)
+{
+    struct recording *recording = context;
+    CLEANUP_FREE char *log = xstrdup(result->output);
+    if (result->problem)
+        recording->result = error_set(recording->err, ERROR_FAILED,
+                                      "cannot run neoset-controller, which reads the cluster and must be "
+                                      "installed beside neoset-audit: %s",
+                                      result->problem);
+    else
+        recording->result = read_log(recording->audit, log, result->exit_code, recording->err);
+    env_stop(recording->env);
 }
 
 static int record(const struct options *options, const char *path, struct audit *audit, struct error **err)
@@ -83,15 +105,16 @@ static int record(const struct options *options, const char *path, struct audit 
     }
     if (str_equal(option_command_name(options), "postmortem") && option_flag(options, "logs"))
         words[count] = "--keep-logs";
-    CLEANUP_BUF struct buf log = BUF_INIT(LOG_BYTES_MAX);
-    int exit_code = program_run(words, &log);
-    if (exit_code < 0)
-        return error_set(
-            err, ERROR_FAILED,
-            "cannot run neoset-controller, which reads the cluster (%s): install it beside neoset-audit",
-            strerror(-exit_code));
-    CLEANUP_FREE char *text = buf_take(&log);
-    return read_log(audit, text, exit_code, err);
+    CLEANUP_ENV struct env *env = env_real_make();
+    struct recording recording = {.env = env, .audit = audit, .err = err};
+    (void)env_child_start(env,
+                          &(struct child_spec){.argv = words,
+                                               .output_max = LOG_BYTES_MAX,
+                                               .timeout_us = ENV_DELAY_MAX_US,
+                                               .terminal = CHILD_SHARES_SESSION},
+                          on_recorded, &recording);
+    env_run(env);
+    return recording.result;
 }
 
 static bool take_detail(void *detail, const struct journal_entry *note)

@@ -2,6 +2,7 @@
 #include "ctl/cluster.h"
 
 #include "base/json_make.h"
+#include "env/url.h"
 #include "journal/history.h"
 #include "kube/object.h"
 
@@ -25,7 +26,7 @@ static int get_uid(struct ctl_server *server, const char *path, char **ret, stru
 
 static int get_namespace_uid(struct ctl_server *server, const char *name, char **ret, struct error **err)
 {
-    CLEANUP_FREE char *escaped = kube_percent_encode(name);
+    CLEANUP_FREE char *escaped = url_escape(name);
     CLEANUP_FREE char *path = xasprintf("/api/v1/namespaces/%s", escaped);
     return get_uid(server, path, ret, err);
 }

@@ -3,10 +3,10 @@
  * Helm stores a release as JSON, compressed and then in base64. The Secret adds its own base64. */
 #include "ctl/helm_record.h"
 
+#include "base/base64.h"
 #include "kube/object.h"
 #include "kube/pem.h"
 
-#include <openssl/evp.h>
 #include <zlib.h>
 
 enum { CHUNK_BYTES = 16 << 10, GZIP_WINDOW_BITS = MAX_WBITS + 16 };
@@ -49,7 +49,7 @@ const cJSON *helm_record_current(const cJSON *secrets)
     return current;
 }
 
-static bool gunzip(unsigned char *bytes, int length, struct buf *text)
+static bool gunzip(void *bytes, size_t length, struct buf *text)
 {
     z_stream stream = {.avail_in = (uInt)length};
     stream.next_in = bytes;
@@ -72,8 +72,8 @@ cJSON *helm_record_decode(const cJSON *secret)
     CLEANUP_FREE char *encoded = NULL;
     if (!data || kube_base64_decode(data, "the release", &encoded, NULL) < 0)
         return NULL;
-    CLEANUP_FREE unsigned char *bytes = xmalloc(strlen(encoded) + 1);
-    int length = EVP_DecodeBlock(bytes, (const unsigned char *)encoded, (int)strlen(encoded));
+    size_t length = 0;
+    CLEANUP_FREE char *bytes = base64_decode(encoded, &length);
     CLEANUP_BUF struct buf text = BUF_INIT(HELM_RECORD_BYTES_MAX);
     CLEANUP_JSON cJSON *release = NULL;
     if (length > 0 && gunzip(bytes, length, &text))

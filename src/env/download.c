@@ -1,146 +1,170 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * libmicrohttpd gives each client a thread, which pulls the body. A producer pushes it, so it runs in a child
+ * process and writes to a pipe: first the HTTP status as an unsigned, then the body. */
 #include "env/download.h"
 
-#include "base/buf.h"
+#include "base/time_text.h"
 
 #include <errno.h>
+#include <microhttpd.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-/* The timeouts keep a client that is silent, or stops reading, from holding a process and one of the few
- * places for clients. */
-enum {
-    HEAD_BYTES_MAX = 4096,
-    HEAD_TIMEOUT_MS = 2000,
-    SEND_TIMEOUT_MS = 30000,
-    PARENT_CHECK_MS = 200,
-    CLIENTS_MAX = 4,
-    BACKLOG = 16
+/* The timeouts keep a client that is silent, or stops reading, from holding one of the few places. */
+enum { HEAD_TIMEOUT_S = 2, SEND_TIMEOUT_S = 30, CLIENTS_MAX = 4, PARENT_CHECK_MS = 200, BLOCK_BYTES = 65536 };
+
+struct server {
+    const struct download_route *routes;
+    int client_limit_ms;
+    void *context;
 };
 
 struct client {
-    int fd;
-    bool has_head;
-    int64_t deadline_ms;
+    struct MHD_Connection *connection;
+    char *query;
+    pid_t producer; /* 0: none runs */
+    int pipe;
 };
 
-static int64_t now_ms(void)
+struct output {
+    FILE *pipe;
+    bool has_status;
+};
+
+static bool write_as(struct output *output, unsigned status, const void *bytes, size_t length)
 {
-    struct timespec now = {0};
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    if (!output->has_status)
+        (void)fwrite(&status, sizeof status, 1, output->pipe);
+    output->has_status = true;
+    return fwrite(bytes, 1, length, output->pipe) == length && fflush(output->pipe) == 0;
 }
 
-/* False if the client stayed idle for idle_ms, or its time is up. */
-static bool await(const struct client *client, short events, int idle_ms)
+static bool write_body(void *output, const void *bytes, size_t length)
 {
-    int64_t left_ms = client->deadline_ms - now_ms();
-    int ready = left_ms > 0 ? poll(&(struct pollfd){.fd = client->fd, .events = events}, 1,
-                                   (int)MIN(left_ms, idle_ms))
-                            : 0;
-    return ready > 0 || (ready < 0 && errno == EINTR);
+    return write_as(output, MHD_HTTP_OK, bytes, length);
 }
 
-static bool send_all(const struct client *client, const char *bytes, size_t length)
+/* The child dies with its client's thread, or of SIGALRM at the limit. It exits with 0 if the body is whole.
+ */
+static _Noreturn void produce(const struct server *server, const struct download_route *route,
+                              const char *query, int pipe)
 {
-    while (length > 0) {
-        if (!await(client, POLLOUT, SEND_TIMEOUT_MS))
-            return false;
-        ssize_t sent = send(client->fd, bytes, length, MSG_NOSIGNAL | MSG_DONTWAIT);
-        if (sent < 0 && errno != EINTR && errno != EAGAIN)
-            return false;
-        bytes += MAX(sent, 0);
-        length -= (size_t)MAX(sent, 0);
-    }
-    return true;
+    const struct itimerval limit = {
+        .it_value = {server->client_limit_ms / 1000, server->client_limit_ms % 1000 * US_PER_MS}};
+    ENSURE(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && setitimer(ITIMER_REAL, &limit, NULL) == 0);
+    for (int fd = STDERR_FILENO + 1; fd < FD_SETSIZE; fd++) /* such as the pipes of other clients */
+        if (fd != pipe)
+            close(fd);
+    struct output output = {.pipe = fdopen(pipe, "w")};
+    struct error *err = NULL;
+    int r = route->produce(server->context, query, write_body, &output, &err);
+    if (r == 0 || output.has_status)
+        _exit(r < 0 || !write_body(&output, "", 0));
+    const char *line = xasprintf("%s\n", error_text(err));
+    unsigned status = r == -ERROR_USAGE ? MHD_HTTP_BAD_REQUEST : MHD_HTTP_INTERNAL_SERVER_ERROR;
+    _exit(!write_as(&output, status, line, strlen(line)));
 }
 
-static bool send_head(const struct client *client, const char *status, const char *type)
+/* An error at the end leaves out the last chunk, which tells the client that the body is cut. */
+static ssize_t read_pipe(void *context, uint64_t position, char *bytes, size_t room)
 {
-    CLEANUP_FREE char *head =
-        xasprintf("HTTP/1.0 %s\r\nContent-Type: %s\r\nCache-Control: no-store\r\n\r\n", status, type);
-    return send_all(client, head, strlen(head));
-}
-
-static void refuse(const struct client *client, const char *status, const char *why)
-{
-    CLEANUP_FREE char *line = xasprintf("%s\n", why);
-    if (send_head(client, status, "text/plain; charset=utf-8"))
-        (void)send_all(client, line, strlen(line));
-}
-
-static bool write_body(void *context, const void *bytes, size_t length)
-{
+    (void)position;
     struct client *client = context;
-    bool is_open = client->has_head || send_head(client, "200 OK", "application/octet-stream");
-    client->has_head = true;
-    return is_open && send_all(client, bytes, length);
+    /* The wait for the producer does not count against the client. */
+    MHD_set_connection_option(client->connection, MHD_CONNECTION_OPTION_TIMEOUT, 0U);
+    ssize_t length = read(client->pipe, bytes, room);
+    MHD_set_connection_option(client->connection, MHD_CONNECTION_OPTION_TIMEOUT, (unsigned)SEND_TIMEOUT_S);
+    if (length != 0)
+        return length > 0 ? length : MHD_CONTENT_READER_END_WITH_ERROR;
+    int status = -1;
+    (void)waitpid(client->producer, &status, 0);
+    client->producer = 0;
+    return status == 0 ? MHD_CONTENT_READER_END_OF_STREAM : MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
-static bool read_head(const struct client *client, char head[static HEAD_BYTES_MAX])
+static enum MHD_Result respond(const struct client *client, unsigned status, struct MHD_Response *response)
 {
-    enum { READS_MAX = 16 };
-    size_t length = 0;
-    for (int reads = 0; reads < READS_MAX && !strstr(head, "\r\n\r\n"); reads++) {
-        ssize_t got = await(client, POLLIN, HEAD_TIMEOUT_MS)
-                          ? recv(client->fd, head + length, HEAD_BYTES_MAX - 1 - length, MSG_DONTWAIT)
-                          : 0;
-        if (got <= 0)
-            return false;
-        length += (size_t)got;
-    }
-    return strstr(head, "\r\n\r\n") != NULL;
+    ENSURE(response);
+    MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE,
+                            status == MHD_HTTP_OK ? "application/octet-stream" : "text/plain; charset=utf-8");
+    MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
+    enum MHD_Result result = MHD_queue_response(client->connection, status, response);
+    MHD_destroy_response(response);
+    return result;
 }
 
-/* Whether the Host header names the loopback address. A web page can reach a forwarded port through its own
- * host name (DNS rebinding), and must not get the download. */
-static bool names_loopback(const char *head)
+static enum MHD_Result refuse(const struct client *client, unsigned status, const char *line)
 {
-    return strcasestr(head, "\r\nHost: 127.0.0.1:") || strcasestr(head, "\r\nHost: localhost:");
+    return respond(client, status,
+                   MHD_create_response_from_buffer(strlen(line), (void *)line, MHD_RESPMEM_MUST_COPY));
 }
 
-static void serve_client(struct client *client, const struct download_route *routes, void *context)
+static enum MHD_Result serve(const struct server *server, const struct download_route *route,
+                             struct client *client)
 {
-    char head[HEAD_BYTES_MAX] = "";
-    if (!read_head(client, head))
-        return;
-    const char *target = str_starts_with(head, "GET ") ? head + strlen("GET ") : "";
-    CLEANUP_FREE char *path = xstrndup(target, strcspn(target, " "));
-    char *query = strchrnul(path, '?');
-    if (*query)
-        *query++ = '\0';
-    const struct download_route *route = routes;
-    while (route->path && !str_equal(route->path, path))
-        route++;
-    CLEANUP_FREE char *hint = xasprintf("not found: try GET %s", routes->path);
-    CLEANUP_ERROR struct error *err = NULL;
-    int r = 0;
-    if (!names_loopback(head))
-        refuse(client, "403 Forbidden", "the host must be 127.0.0.1 or localhost");
-    else if (!route->path)
-        refuse(client, "404 Not Found", hint);
-    else
-        r = route->produce(context, query, write_body, client, &err);
-    if (r < 0 && !client->has_head)
-        refuse(client, r == -ERROR_USAGE ? "400 Bad Request" : "500 Internal Server Error", error_text(err));
+    int ends[2];
+    if (pipe(ends) < 0)
+        return MHD_NO;
+    client->pipe = ends[0];
+    client->producer = fork();
+    if (client->producer == 0)
+        produce(server, route, client->query, ends[1]);
+    close(ends[1]);
+    unsigned status = 0;
+    if (client->producer < 0 || read_pipe(client, 0, (char *)&status, sizeof status) != sizeof status)
+        return MHD_NO;
+    return respond(client, status,
+                   MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, read_pipe, client, NULL));
 }
 
-/* The child ends with the server. */
-static bool fork_for(struct client *client, int listener, const struct download_route *routes, void *context)
+static enum MHD_Result on_request(void *context, struct MHD_Connection *connection, const char *path,
+                                  const char *method, const char *version, const char *upload,
+                                  size_t *upload_size, // NOLINT(readability-non-const-parameter)
+                                  void **client)
 {
-    pid_t child = fork();
-    if (child != 0)
-        return child > 0;
-    close(listener);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    serve_client(client, routes, context);
-    _exit(0);
+    (void)version;
+    (void)upload;
+    (void)upload_size;
+    const struct server *server = context;
+    /* A web page can reach a forwarded port through its own host name (DNS rebinding), and must not get the
+     * download. */
+    const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST) ?: "";
+    if (!str_starts_with(host, "127.0.0.1:") && strcasestr(host, "localhost:") != host)
+        return refuse(*client, MHD_HTTP_FORBIDDEN, "the host must be 127.0.0.1 or localhost\n");
+    for (const struct download_route *route = server->routes; route->path; route++)
+        if (str_equal(method, MHD_HTTP_METHOD_GET) && str_equal(route->path, path))
+            return serve(server, route, *client);
+    CLEANUP_FREE char *hint = xasprintf("not found: try GET %s\n", server->routes->path);
+    return refuse(*client, MHD_HTTP_NOT_FOUND, hint);
+}
+
+static void *on_begin(void *context, const char *target, struct MHD_Connection *connection)
+{
+    (void)context;
+    const char *mark = target ? strchr(target, '?') : NULL;
+    struct client *client = xmalloc(sizeof(*client));
+    *client = (struct client){.connection = connection, .query = xstrdup(mark ? mark + 1 : ""), .pipe = -1};
+    return client;
+}
+
+static void on_end(void *context, struct MHD_Connection *connection, void **slot,
+                   enum MHD_RequestTerminationCode code)
+{
+    (void)context;
+    (void)connection;
+    (void)code;
+    CLEANUP_FREE struct client *client = *slot;
+    if (client->producer > 0 && kill(client->producer, SIGKILL) == 0)
+        (void)waitpid(client->producer, NULL, 0);
+    if (client->pipe >= 0)
+        close(client->pipe);
+    free(client->query);
 }
 
 int download_serve(unsigned port, const struct download_route *routes, int client_limit_ms, void *context,
@@ -148,22 +172,19 @@ int download_serve(unsigned port, const struct download_route *routes, int clien
 {
     const struct sockaddr_in address = {
         .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    const int yes = 1;
     const pid_t parent = getppid();
-    CLEANUP_CLOSE int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (listener < 0 || setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) < 0 ||
-        bind(listener, (const struct sockaddr *)&address, sizeof address) < 0 ||
-        listen(listener, BACKLOG) < 0)
+    struct server server = {.routes = routes, .client_limit_ms = client_limit_ms, .context = context};
+    /* With select() and MHD_USE_ITC, a client beyond the limit waits. With poll(), it would be refused. */
+    struct MHD_Daemon *daemon =
+        MHD_start_daemon(MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_ITC, 0,
+                         NULL, NULL, on_request, &server, MHD_OPTION_SOCK_ADDR, &address,
+                         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CLIENTS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
+                         (unsigned)HEAD_TIMEOUT_S, MHD_OPTION_URI_LOG_CALLBACK, on_begin, NULL,
+                         MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL, MHD_OPTION_END);
+    if (!daemon)
         return error_set_errno(err, errno, "cannot listen on 127.0.0.1:%u", port);
-    for (int clients = 0; getppid() == parent;) {
-        while (clients > 0 && waitpid(-1, NULL, WNOHANG) != 0)
-            clients--;
-        struct pollfd waiting = {.fd = listener, .events = clients < CLIENTS_MAX ? POLLIN : 0};
-        if (poll(&waiting, 1, PARENT_CHECK_MS) <= 0)
-            continue;
-        CLEANUP_CLOSE int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
-        struct client client = {.fd = fd, .deadline_ms = now_ms() + client_limit_ms};
-        clients += fd >= 0 && fork_for(&client, listener, routes, context);
-    }
+    while (getppid() == parent)
+        usleep(PARENT_CHECK_MS * US_PER_MS);
+    MHD_stop_daemon(daemon);
     return 0;
 }

@@ -27,7 +27,12 @@ struct child_limits {
 
 /* What a child shares with us. One that shares anything stays in our session and process group, so it can
  * open /dev/tty and gets Ctrl-C. What it starts, such as a browser, outlives it. */
-enum child_terminal { CHILD_DETACHED, CHILD_SHARES_STDERR, CHILD_SHARES_STDIN_AND_STDERR };
+enum child_terminal {
+    CHILD_DETACHED,
+    CHILD_SHARES_SESSION, /* and no stream; its stderr is part of child_result.output */
+    CHILD_SHARES_STDERR,
+    CHILD_SHARES_STDIN_AND_STDERR,
+};
 
 /* What a child process is: an argument vector, never a shell. */
 struct child_spec {

@@ -202,7 +202,7 @@ static void keep_errors(struct env_child *child, const char *bytes, size_t lengt
 static void keep_output(struct env_child *child, const uv_stream_t *stream, const char *bytes, size_t length)
 {
     bool fits;
-    if (stream == (const uv_stream_t *)&child->pipes[PIPE_OUT]) {
+    if (stream == (const uv_stream_t *)&child->pipes[PIPE_OUT] || child->terminal == CHILD_SHARES_SESSION) {
         fits = buf_add(&child->output, bytes, length) == 0;
     } else {
         keep_errors(child, bytes, length);
@@ -277,8 +277,9 @@ static char **merge_environment(const char *const *added)
 
 static bool is_inherited(const struct env_child *child, int fd)
 {
-    return (fd == PIPE_ERR && child->terminal != CHILD_DETACHED) ||
-           (fd == PIPE_IN && child->terminal == CHILD_SHARES_STDIN_AND_STDERR);
+    if (child->terminal == CHILD_SHARES_STDIN_AND_STDERR)
+        return fd != PIPE_OUT;
+    return child->terminal == CHILD_SHARES_STDERR && fd == PIPE_ERR;
 }
 
 /* libuv's own "pipes" are sockets, which a script cannot open as /dev/stdin, /dev/stdout or /dev/stderr. */
@@ -422,9 +423,9 @@ struct env_child *real_child_start(struct env *env, const struct child_spec *spe
     }
     child->spawned = true;
     child->timer = env_timer_start(env, spec->timeout_us, on_timer, child);
-    child->reading = spec->terminal == CHILD_DETACHED ? 2 : 1;
+    child->reading = is_inherited(child, PIPE_ERR) ? 1 : 2;
     ENSURE(uv_read_start((uv_stream_t *)&child->pipes[PIPE_OUT], on_alloc, on_read) == 0);
-    if (spec->terminal == CHILD_DETACHED)
+    if (!is_inherited(child, PIPE_ERR))
         ENSURE(uv_read_start((uv_stream_t *)&child->pipes[PIPE_ERR], on_alloc, on_read) == 0);
     feed(child);
     return child;

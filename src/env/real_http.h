@@ -102,12 +102,7 @@ struct env_http {
     curl_off_t received_bytes; /* headers and body, before decompression */
     bool last_read_was_large;  /* it may have filled libcurl's receive buffer */
     struct buf answer;
-    int64_t retry_after_us;
     int64_t clock_ahead_us;
-    char *audit_id;
-    char *etag;
-    char *location;
-    struct buf warnings;
     char *setup_problem;
     char error_text[CURL_ERROR_SIZE];
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * One request: how libcurl is set up for it, what its callbacks do, and what the owner is told in the end. */
+#include "base/time_text.h"
 #include "env/real_http.h"
 
 #include <stdio.h>
@@ -11,6 +12,9 @@
  * requests read that far ahead of it. The unused part takes no memory. Without TLS there is no HTTP/2, and
  * libcurl would fill the buffer many times before it returns to the event loop. */
 static const long get_buffer_bytes = 512L * 1024;
+
+/* libcurl searches all headers for each one, so their number is limited. */
+enum { WARNINGS_MAX = 256 };
 
 static void touch(struct env_http *http)
 {
@@ -59,54 +63,37 @@ static size_t on_read(char *bytes, size_t size, size_t count, void *context)
     return length;
 }
 
-static const char *header_value(const char *line, const char *name)
+/* A header of the final response, or NULL. index counts those with that name. Valid until the next call. */
+static const char *header_value(const struct env_http *http, const char *name, size_t index)
 {
-    size_t length = strlen(name);
-    if (strncasecmp(line, name, length) != 0 || line[length] != ':')
-        return NULL;
-    line += length + 1;
-    return line + strspn(line, " \t");
+    struct curl_header *header = NULL;
+    return curl_easy_header(http->easy, name, index, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value
+                                                                                             : NULL;
 }
 
+/* CURLINFO_RETRY_AFTER cannot tell 0 from a missing header. */
 static int64_t parse_retry_after(const char *value)
 {
-    static const int64_t max_us = 86400LL * 1000000;
-    if (value[0] >= '0' && value[0] <= '9') {
-        int64_t seconds = 0;
-        for (; *value >= '0' && *value <= '9' && seconds < 86400; value++)
-            seconds = seconds * 10 + (*value - '0');
-        return *value == '\0' || seconds >= 86400 ? MIN(seconds * 1000000, max_us) : -1;
-    }
-    time_t date = curl_getdate(value, NULL);
-    if (date == -1)
+    static const int64_t max_s = 86400;
+    if (!value || !*value)
         return -1;
-    int64_t delay_us = (int64_t)date * 1000000 - real_wall_us();
-    return MAX(0, MIN(delay_us, max_us));
+    if (value[strspn(value, "0123456789")] == '\0')
+        return MIN(strtoll(value, NULL, 10), max_s) * US_PER_S;
+    time_t date = curl_getdate(value, NULL);
+    return date == -1 ? -1 : MAX(0, MIN((date * US_PER_S) - real_wall_us(), max_s * US_PER_S));
 }
 
 static int64_t parse_clock_ahead(const char *value)
 {
-    time_t date = curl_getdate(value, NULL);
+    time_t date = value ? curl_getdate(value, NULL) : 0;
     return date <= 0 || date > UINT32_MAX ? 0 : ((int64_t)date * 1000000) - real_wall_us();
-}
-
-static void take_status_line(struct env_http *http, const char *line)
-{
-    const char *space = strchr(line, ' ');
-    long status = space ? strtol(space + 1, NULL, 10) : 0;
-    http->status = status >= 100 && status <= 599 ? (int)status : 0;
-    http->retry_after_us = -1;
-    http->clock_ahead_us = 0;
-    str_replace(&http->audit_id, NULL);
-    str_replace(&http->etag, NULL);
-    str_replace(&http->location, NULL);
-    buf_clear(&http->warnings);
 }
 
 /* The header block of the final answer is complete. */
 static void begin_body(struct env_http *http)
 {
     http->headers_done = true;
+    http->clock_ahead_us = parse_clock_ahead(header_value(http, "Date", 0));
     http->streaming = http->callbacks.on_data && http->status >= 200 && http->status < 300;
     if (http->callbacks.on_status)
         http->callbacks.on_status(http->context, http->status);
@@ -126,28 +113,15 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *context)
     }
     if (http->headers_done)
         return length; /* trailers */
-    CLEANUP_FREE char *line = xmemdup0(bytes, length);
-    line[strcspn(line, "\r\n")] = '\0';
-    const char *value;
-    if (str_starts_with(line, "HTTP/"))
-        take_status_line(http, line);
-    else if ((value = header_value(line, "Retry-After")))
-        http->retry_after_us = parse_retry_after(value);
-    else if ((value = header_value(line, "Date")))
-        http->clock_ahead_us = parse_clock_ahead(value);
-    else if ((value = header_value(line, "Audit-Id")) && strlen(value) <= HTTP_AUDIT_ID_MAX)
-        str_replace(&http->audit_id, value);
-    else if ((value = header_value(line, "ETag")) && !str_has_control_character(value))
-        str_replace(&http->etag, value);
-    else if ((value = header_value(line, "Location")))
-        str_replace(&http->location, value);
-    else if ((value = header_value(line, "Warning")))
-        buf_addf(&http->warnings, "%s,", value);
+    long status = 0;
+    ENSURE(curl_easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &status) == CURLE_OK);
+    http->status = status >= 100 && status <= 599 ? (int)status : 0;
     if (http->status == 0) {
         http->stopped = ERROR_INVALID;
         return CURL_WRITEFUNC_ERROR;
     }
-    if (line[0] == '\0' && http->status >= 200)
+    bool is_blank_line = bytes[0] == '\r' || bytes[0] == '\n';
+    if (is_blank_line && http->status >= 200)
         begin_body(http);
     return http->cancelled ? CURL_WRITEFUNC_ERROR : length;
 }
@@ -438,14 +412,12 @@ struct env_http *http_request_make(struct real *real, const struct http_request 
     http->callbacks = *callbacks;
     http->context = context;
     http->once = request->once;
-    http->retry_after_us = -1;
     http->idle_timeout_us = request->idle_timeout_us;
     http->timeout_us = request->timeout_us;
     http->deadline_us = request->timeout_us > 0 ? now_us + request->timeout_us : INT64_MAX;
     http->send_deadline_us = now_us + HTTP_CONNECT_TIMEOUT_US;
     size_t max = request->answer_max && !callbacks->on_data ? request->answer_max : HTTP_ERROR_BODY_MAX;
     http->answer = BUF_INIT(max);
-    http->warnings = BUF_INIT(HTTP_HEADERS_MAX);
     http->easy = curl_easy_init();
     ENSURE(http->easy);
     set_manners(http, request->server);
@@ -469,12 +441,8 @@ void http_request_free(struct env_http *http)
     curl_slist_free_all(http->headers);
     curl_slist_free_all(http->connect_to);
     buf_done(&http->answer);
-    buf_done(&http->warnings);
     free(http->host);
     free(http->body);
-    free(http->audit_id);
-    free(http->etag);
-    free(http->location);
     free(http->setup_problem);
     free(http);
 }
@@ -496,17 +464,24 @@ void http_request_end(struct env_http *http, CURLcode code)
      * must not count as complete. */
     if (code == CURLE_OK && http->status >= 200 && !http->headers_done)
         code = CURLE_PARTIAL_FILE;
+    CLEANUP_FREE char *audit_id = xstrdup_or_null(header_value(http, "Audit-Id", 0));
+    CLEANUP_FREE char *etag = xstrdup_or_null(header_value(http, "ETag", 0));
+    CLEANUP_FREE char *location = xstrdup_or_null(header_value(http, "Location", 0));
+    CLEANUP_BUF struct buf warnings = BUF_INIT(HTTP_HEADERS_MAX);
+    const char *warning = NULL;
+    for (size_t i = 0; i < WARNINGS_MAX && (warning = header_value(http, "Warning", i)); i++)
+        buf_addf(&warnings, "%s,", warning);
     struct http_answer answer = {
         .outcome = outcome_of(http, code),
         .body_whole = code == CURLE_OK,
         .body = buf_text(&http->answer),
         .body_length = http->answer.length,
-        .retry_after_us = http->retry_after_us,
+        .retry_after_us = parse_retry_after(header_value(http, "Retry-After", 0)),
         .clock_ahead_us = http->clock_ahead_us,
-        .audit_id = http->audit_id,
-        .etag = http->etag,
-        .location = http->location,
-        .warnings = buf_text(&http->warnings),
+        .audit_id = audit_id && strlen(audit_id) <= HTTP_AUDIT_ID_MAX ? audit_id : NULL,
+        .etag = etag && !str_has_control_character(etag) ? etag : NULL,
+        .location = location,
+        .warnings = buf_text(&warnings),
     };
     answer.status = answer.outcome == HTTP_ANSWERED ? http->status : 0;
     CLEANUP_FREE char *problem = code == CURLE_OK ? NULL : http_problem(http, code, &answer.code);

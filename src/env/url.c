@@ -42,6 +42,15 @@ bool url_resolve(const struct url *base, const char *reference, struct url *ret)
     return true;
 }
 
+char *url_escape(const char *text)
+{
+    char *escaped = curl_easy_escape(NULL, text, 0);
+    ENSURE(escaped);
+    char *copy = xstrdup(escaped);
+    curl_free(escaped);
+    return copy;
+}
+
 void url_done(struct url *url)
 {
     free(url->scheme);

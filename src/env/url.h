@@ -16,5 +16,7 @@ struct url {
 
 /* Resolves reference against base, which may be NULL. False: the result is not an HTTP or HTTPS URL. */
 bool url_resolve(const struct url *base, const char *reference, struct url *ret);
+/* Percent-encodes every byte except letters, digits and "-._~". The caller frees the result. */
+char *url_escape(const char *text);
 void url_done(struct url *url);
 #define CLEANUP_URL __attribute__((cleanup(url_done)))

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/discovery.h"
 
+#include "env/url.h"
+
 struct kube_discovery {
     struct kube_client *client;
     struct kube_call *call;
@@ -13,12 +15,12 @@ char *kube_discovery_path(const char *api_version)
 {
     const char *slash = strchr(api_version, '/');
     if (!slash) {
-        CLEANUP_FREE char *version = kube_percent_encode(api_version);
+        CLEANUP_FREE char *version = url_escape(api_version);
         return xasprintf("/api/%s", version);
     }
     CLEANUP_FREE char *group_name = xstrndup(api_version, (size_t)(slash - api_version));
-    CLEANUP_FREE char *group = kube_percent_encode(group_name);
-    CLEANUP_FREE char *version = kube_percent_encode(slash + 1);
+    CLEANUP_FREE char *group = url_escape(group_name);
+    CLEANUP_FREE char *version = url_escape(slash + 1);
     return xasprintf("/apis/%s/%s", group, version);
 }
 

@@ -2,97 +2,17 @@
 #include "kube/object.h"
 
 #include "base/buf.h"
-#include "base/hex.h"
 #include "base/json_lost.h"
 #include "base/time_text.h"
-#include "base/utf8.h"
 
 #include <ctype.h>
 #include <limits.h>
 
 enum { FINALIZERS_MAX = 1 << 16 };
 
-/* The code of a \uXXXX escape, or -1. */
-static int escaped_code(const char *at, size_t left)
-{
-    if (left < 6 || at[0] != '\\' || at[1] != 'u')
-        return -1;
-    int code = 0;
-    for (int i = 2; i < 6; i++) {
-        int value = hex_value(at[i]);
-        if (value < 0)
-            return -1;
-        code = code << 4 | value;
-    }
-    return code;
-}
-
-static const char replacement[6] = {'\\', 'u', 'f', 'f', 'f', 'd'};
-
-/* Replaces an escape for NUL or a lone surrogate with U+FFFD. Returns how many bytes to skip. */
-static size_t tame_escape(char *at, size_t left)
-{
-    int code = escaped_code(at, left);
-    bool high = code >= 0xD800 && code <= 0xDBFF;
-    int low = high ? escaped_code(at + 6, left - 6) : -1;
-    if (low >= 0xDC00 && low <= 0xDFFF)
-        return 12;
-    if (code == 0 || (code >= 0xD800 && code <= 0xDFFF))
-        memcpy(at, replacement, sizeof(replacement));
-    return 2;
-}
-
-/* Repairs the string whose opening quote is text[at]. Returns the position after its closing quote. */
-static size_t tame_string(char *text, size_t length, size_t at)
-{
-    at++;
-    while (at < length && text[at] != '"') {
-        size_t sequence = utf8_sequence_length(text + at, length - at);
-        if (sequence == 0)
-            text[at] = '?';
-        at += text[at] == '\\' ? tame_escape(text + at, length - at) : MAX(sequence, 1);
-    }
-    return at + 1;
-}
-
-/* A copy of the text without what an API server may return but json_parse() refuses. */
-static struct buf tame(const char *original, size_t length)
-{
-    CLEANUP_FREE char *text = xmemdup0(original, length);
-    struct buf tamed = BUF_INIT(INT_MAX);
-    int depth = 0;
-    for (size_t at = 0, end; at < length; at = end) {
-        char byte = text[at];
-        end = byte == '"' ? MIN(tame_string(text, length, at), length) : at + 1;
-        if ((byte == '{' || byte == '[') && ++depth == JSON_DEPTH_MAX + 1)
-            buf_add_text(&tamed, "\"" JSON_LOST "\"");
-        if (depth <= JSON_DEPTH_MAX)
-            buf_add(&tamed, text + at, end - at);
-        depth -= byte == '}' || byte == ']';
-    }
-    return tamed;
-}
-
-static int parse(const char *text, size_t length, const struct json_omission *omission, cJSON **ret_tree,
-                 struct error **err)
-{
-    return omission ? json_parse_without(text, length, omission, ret_tree, err)
-                    : json_parse(text, length, ret_tree, err);
-}
-
-/* If parsing fails, repairs a copy of the text and parses that. omission may be NULL. */
-static int parse_or_tame(const char *text, size_t length, const struct json_omission *omission,
-                         cJSON **ret_tree, struct error **err)
-{
-    if (parse(text, length, omission, ret_tree, NULL) == 0)
-        return 0;
-    CLEANUP_BUF struct buf tamed = tame(text, length);
-    return parse(buf_text(&tamed), tamed.length, omission, ret_tree, err);
-}
-
 int kube_object_parse(const char *text, size_t length, cJSON **ret_tree, struct error **err)
 {
-    return parse_or_tame(text, length, NULL, ret_tree, err);
+    return json_parse_lenient(text, length, NULL, ret_tree, err);
 }
 
 int kube_object_parse_unmanaged(const char *text, size_t length, int depth, cJSON **ret_tree,
@@ -100,7 +20,7 @@ int kube_object_parse_unmanaged(const char *text, size_t length, int depth, cJSO
 {
     PRE(depth >= 1);
     const struct json_omission managed = {.parent = "metadata", .key = "managedFields", .depth = depth + 1};
-    return parse_or_tame(text, length, &managed, ret_tree, err);
+    return json_parse_lenient(text, length, &managed, ret_tree, err);
 }
 
 static const char *text_or_null(const char *text)

@@ -1,49 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/pem.h"
 
-#include <ctype.h>
-#include <openssl/evp.h>
+#include "base/base64.h"
 
-/* text without white space. The caller frees it. */
-static char *without_space(const char *text)
-{
-    char *dense = xmalloc(strlen(text) + 1);
-    size_t length = 0;
-    for (const char *at = text; *at; at++)
-        if (!isspace((unsigned char)*at))
-            dense[length++] = *at;
-    dense[length] = '\0';
-    return dense;
-}
-
-/* OpenSSL accepts '=' anywhere and stops at '-', so the text is validated first. */
-static bool is_base64(const char *dense, size_t length, size_t *ret_padding)
-{
-    size_t padding = 0;
-    while (padding < 2 && padding < length && dense[length - 1 - padding] == '=')
-        padding++;
-    for (size_t i = 0; i < length - padding; i++)
-        if (!isalnum((unsigned char)dense[i]) && dense[i] != '+' && dense[i] != '/')
-            return false;
-    *ret_padding = padding;
-    return length % 4 == 0;
-}
+#include <openssl/err.h>
+#include <openssl/pem.h>
 
 int kube_base64_decode(const char *text, const char *what, char **ret, struct error **err)
 {
     PRE(text && what && ret);
-    CLEANUP_FREE char *dense = without_space(text);
-    size_t length = strlen(dense);
-    size_t padding = 0;
-    if (length > 2UL * KUBE_PEM_MAX)
+    if (strlen(text) > 2UL * KUBE_PEM_MAX)
         return error_set(err, ERROR_TOO_LARGE, "%s is larger than 1 MiB", what);
-    if (!is_base64(dense, length, &padding))
+    size_t size = 0;
+    CLEANUP_FREE char *bytes = base64_decode(text, &size);
+    if (!bytes)
         return error_set(err, ERROR_INVALID, "%s is not valid base64", what);
-    CLEANUP_FREE char *bytes = xmalloc(length / 4 * 3 + 1);
-    int decoded = EVP_DecodeBlock((unsigned char *)bytes, (const unsigned char *)dense, (int)length);
-    ENSURE(decoded >= 0 && (size_t)decoded >= padding);
-    size_t size = (size_t)decoded - padding;
-    bytes[size] = '\0';
     if (memchr(bytes, '\0', size))
         return error_set(err, ERROR_INVALID, "%s is not text once its base64 is decoded", what);
     *ret = STEAL(bytes);
@@ -64,11 +35,21 @@ char *kube_base64_encode_bytes(const void *bytes, size_t length)
 
 int kube_pem_check(const char *text, const char *label, const char *what, struct error **err)
 {
-    for (const char *at = strstr(text, "-----BEGIN "); at; at = strstr(at + 1, "-----BEGIN ")) {
-        const char *end = strstr(at + 11, "-----");
-        const char *found = strstr(at, label);
-        if (end && found && found + strlen(label) == end)
-            return 0;
+    BIO *bio = BIO_new_mem_buf(text, -1);
+    ENSURE(bio);
+    bool is_found = false;
+    while (!is_found && !BIO_eof(bio)) {
+        char *name = NULL, *header = NULL;
+        unsigned char *bytes = NULL;
+        long length = 0;
+        is_found = PEM_read_bio(bio, &name, &header, &bytes, &length) == 1 && str_ends_with(name, label);
+        OPENSSL_free(name);
+        OPENSSL_free(header);
+        OPENSSL_free(bytes);
     }
+    BIO_free(bio);
+    ERR_clear_error();
+    if (is_found)
+        return 0;
     return error_set(err, ERROR_INVALID, "%s contains no PEM block '-----BEGIN %s-----'", what, label);
 }

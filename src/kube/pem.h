@@ -15,5 +15,6 @@ int kube_base64_decode(const char *text, const char *what, char **ret, struct er
 /* The caller frees the result. */
 char *kube_base64_encode(const char *text);
 char *kube_base64_encode_bytes(const void *bytes, size_t length);
-/* Refuses a text that has no "-----BEGIN ...label-----" line, e.g. label "CERTIFICATE" or "PRIVATE KEY". */
+/* Refuses a text that has no whole PEM block whose name ends with label, such as "CERTIFICATE" or "PRIVATE
+ * KEY". */
 int kube_pem_check(const char *text, const char *label, const char *what, struct error **err);

@@ -2,6 +2,7 @@
 #include "kube/resource.h"
 
 #include "base/json_lost.h"
+#include "env/url.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -159,31 +160,6 @@ char *kube_resource_root(enum kube_resource resource)
                         : xasprintf("/api/%s", info->version);
 }
 
-static bool is_unreserved(unsigned char byte)
-{
-    return isalnum(byte) || strchr("-._~", byte);
-}
-
-char *kube_percent_encode(const char *text)
-{
-    PRE(text);
-    static const char digits[] = "0123456789ABCDEF";
-    char *encoded = xmalloc(3 * strlen(text) + 1);
-    char *out = encoded;
-    for (const char *at = text; *at; at++) {
-        unsigned char byte = (unsigned char)*at;
-        if (is_unreserved(byte)) {
-            *out++ = *at;
-            continue;
-        }
-        *out++ = '%';
-        *out++ = digits[byte >> 4];
-        *out++ = digits[byte & 15];
-    }
-    *out = '\0';
-    return encoded;
-}
-
 /* Appends "/segment". "." and ".." are encoded: path normalization would resolve them, and a DELETE could
  * then reach the namespace instead of an object in it. An empty segment would turn "delete this object" into
  * "delete them all", so it becomes JSON_LOST. */
@@ -191,7 +167,7 @@ static void add_segment(char **path, const char *segment)
 {
     if (!segment || !*segment)
         segment = JSON_LOST;
-    CLEANUP_FREE char *encoded = kube_percent_encode(segment);
+    CLEANUP_FREE char *encoded = url_escape(segment);
     if (strcmp(segment, ".") == 0 || strcmp(segment, "..") == 0) {
         free(encoded);
         encoded = xstrdup(segment[1] ? "%2E%2E" : "%2E");
@@ -220,8 +196,8 @@ char *kube_path(enum kube_resource resource, const char *namespace, const char *
 void kube_path_add_query(char **path, const char *name, const char *value)
 {
     PRE(path && *path && name && value);
-    CLEANUP_FREE char *encoded_name = kube_percent_encode(name);
-    CLEANUP_FREE char *encoded_value = kube_percent_encode(value);
+    CLEANUP_FREE char *encoded_name = url_escape(name);
+    CLEANUP_FREE char *encoded_value = url_escape(value);
     char *longer = xasprintf("%s%c%s=%s", *path, strchr(*path, '?') ? '&' : '?', encoded_name, encoded_value);
     free(*path);
     *path = longer;

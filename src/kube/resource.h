@@ -85,5 +85,3 @@ char *kube_path(enum kube_resource resource, const char *namespace, const char *
                 const char *subresource);
 /* Appends ?name=value or &name=value, encoded, to *path. */
 void kube_path_add_query(char **path, const char *name, const char *value);
-/* Encodes all but the unreserved characters of RFC 3986. The caller frees the result. */
-char *kube_percent_encode(const char *text);

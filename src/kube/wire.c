@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/wire.h"
 
+#include "base/utf8.h"
+
 /* Reads from an opening quote. Returns the place after the closing one, or NULL if there is none. */
 static const char *unquote(const char *at, struct buf *text)
 {
@@ -27,27 +29,24 @@ void kube_warnings_each(const char *headers, kube_warn *warn, void *context)
     }
 }
 
+static bool is_special_in_yaml(unsigned code)
+{
+    bool is_control = code >= 0x7F && code < 0xA0, is_line_break = code == 0x2028 || code == 0x2029;
+    return is_control || is_line_break || code == 0xFEFF || code == 0xFFFE || code == 0xFFFF;
+}
+
 char *kube_json_for_yaml(const char *json, size_t length)
 {
     struct buf text = BUF_INIT(6 * length);
-    const uint8_t *bytes = (const uint8_t *)json;
     size_t copied = 0;
     for (size_t at = 0; at < length; at++) {
-        size_t begin = at;
-        unsigned code = bytes[at];
-        if (code == 0xC2 && at + 1 < length) {
-            code = bytes[++at];
-        } else if ((code & 0xF0) == 0xE0 && at + 2 < length) {
-            code = (code & 0x0F) << 12 | (bytes[at + 1] & 0x3FU) << 6 | (bytes[at + 2] & 0x3FU);
-            at += 2;
-        } else if (code != 0x7F) {
+        unsigned code = 0;
+        size_t sequence = (uint8_t)json[at] < 0x7F ? 0 : utf8_decode(json + at, length - at, &code);
+        if (sequence == 0 || !is_special_in_yaml(code))
             continue;
-        }
-        if (code < 0xA0 || code == 0x2028 || code == 0x2029 || code == 0xFEFF || code >= 0xFFFE) {
-            buf_add(&text, json + copied, begin - copied);
-            buf_addf(&text, "\\u%04x", code);
-            copied = at + 1;
-        }
+        buf_add(&text, json + copied, at - copied);
+        buf_addf(&text, "\\u%04x", code);
+        copied = at + sequence;
     }
     buf_add(&text, json + copied, length - copied);
     return buf_take(&text);

@@ -3,6 +3,8 @@
 
 #include "base/sha256.h"
 
+#include <openssl/crypto.h>
+
 enum { PATH_LENGTH_MAX = 64 * 1024 };
 
 /* Decodes length bytes of text into out, NUL-terminated; false on a bad escape or a NUL byte. */
@@ -15,8 +17,8 @@ static bool decode(const char *text, size_t length, bool plus_is_space, char *ou
         if (byte == '%') {
             if (length - i < 3)
                 return false;
-            int high = hex_value(text[i + 1]);
-            int low = hex_value(text[i + 2]);
+            int high = OPENSSL_hexchar2int((unsigned char)text[i + 1]);
+            int low = OPENSSL_hexchar2int((unsigned char)text[i + 2]);
             if (high < 0 || low < 0 || (high == 0 && low == 0))
                 return false;
             byte = (char)(high * 16 + low);

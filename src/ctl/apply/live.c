@@ -4,6 +4,7 @@
  * dry runs that follow, while six lists cost almost nothing. A list is abandoned if the namespace holds many
  * more objects than are wanted. */
 #include "ctl/apply/internal.h"
+#include "env/url.h"
 #include "kube/object.h"
 
 enum {
@@ -80,7 +81,7 @@ static int read_page(struct apply *apply, const struct apply_item *any, const ch
 {
     const char *plural = kube_resource_info(any->resource)->plural;
     CLEANUP_FREE char *base = kube_path(any->resource, any->namespace, NULL, NULL);
-    CLEANUP_FREE char *encoded = token ? kube_percent_encode(token) : NULL;
+    CLEANUP_FREE char *encoded = token ? url_escape(token) : NULL;
     CLEANUP_FREE char *path =
         xasprintf("%s?limit=%d%s%s", base, PAGE, encoded ? "&continue=" : "", encoded ? encoded : "");
     return ctl_get(apply->wanted->server, path, plural, ret, err);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/utf8.h"
 #include "journal/write/internal.h"
 
 #include "base/time_text.h"
@@ -67,10 +68,7 @@ static char *cut_reason(const char *reason)
 {
     if (!reason || strnlen(reason, REASON_BYTES_MAX + 1) <= REASON_BYTES_MAX)
         return NULL;
-    size_t length = REASON_BYTES_MAX;
-    while (length > 0 && ((unsigned char)reason[length] & 0xc0) == 0x80)
-        length--;
-    return xstrndup(reason, length);
+    return utf8_cut(reason, REASON_BYTES_MAX);
 }
 
 /* --- rows ------------------------------------------------------------------------------------- */

@@ -415,12 +415,12 @@ static void a_member_may_be_left_out_but_is_checked(void **state)
         {"[{\"managedFields\":\"x\"}]", "[{\"managedFields\":\"x\"}]"},
         {"{\"metadata\":{\"managedFieldsX\":1}}", "{\"metadata\":{\"managedFieldsX\":1}}"},
         {"{\"metadata\":{\"managedFields\":[}}", NULL},
-        {"{\"metadata\":{\"managedFields\":[\"\\ud800\"]}}", NULL},
+        {"{\"metadata\":{\"managedFields\":[\"\\ud8\"]}}", NULL},
         {"{\"metadata\":{\"managedFields\":", NULL},
     };
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         CLEANUP_JSON cJSON *tree = NULL;
-        int result = json_parse_without(rows[i].text, strlen(rows[i].text), &omission, &tree, NULL);
+        int result = json_parse_lenient(rows[i].text, strlen(rows[i].text), &omission, &tree, NULL);
         CLEANUP_FREE char *kept = result == 0 ? json_print(tree) : NULL;
         if (!str_equal(kept, rows[i].kept))
             fail_msg("%s: %s", rows[i].text, kept ? kept : "refused");

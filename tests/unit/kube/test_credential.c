@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client_scene.h"
 
+#define CERTIFICATE(base64) "-----BEGIN CERTIFICATE-----\n" base64 "\n-----END CERTIFICATE-----\n"
+
 static struct kube_config *config_with_token_file(void)
 {
     struct kube_config *config = kube_config_of_url("https://api");
@@ -176,24 +178,25 @@ static void certificate_files_are_read_again_too(void **state)
     config->ca_file = xstrdup("/ca");
     config->certificate_file = xstrdup("/certificate");
     config->key_file = xstrdup("/key");
-    env_sim_file_put(model->env, "/ca", "-----BEGIN CERTIFICATE-----old");
-    env_sim_file_put(model->env, "/certificate", "-----BEGIN CERTIFICATE-----mine");
-    env_sim_file_put(model->env, "/key", "-----BEGIN PRIVATE KEY-----");
+    env_sim_file_put(model->env, "/ca", CERTIFICATE("oldA"));
+    env_sim_file_put(model->env, "/certificate", CERTIFICATE("mine"));
+    env_sim_file_put(model->env, "/key", "-----BEGIN PRIVATE KEY-----\nMHcC\n-----END PRIVATE KEY-----\n");
     struct kube_client *client = kube_client_make(model->env, config);
     struct seen seen = {0};
     static const struct {
         const char *ca; /* what the file holds a minute later */
         const char *used;
-    } cases[] = {{"-----BEGIN CERTIFICATE-----new", "-----BEGIN CERTIFICATE-----new"},
-                 {"half", "-----BEGIN CERTIFICATE-----new"},
-                 {NULL, "-----BEGIN CERTIFICATE-----new"}};
+    } cases[] = {{CERTIFICATE("newA"), CERTIFICATE("newA")},
+                 {"half", CERTIFICATE("newA")},
+                 {"-----BEGIN CERTIFICATE-----\nhalf", CERTIFICATE("newA")},
+                 {NULL, CERTIFICATE("newA")}};
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         env_sim_file_put(model->env, "/ca", cases[i].ca);
         env_sim_run_for(model->env, 61 * US_PER_S);
         get(client, &seen);
         model_answer(model, model_next(model), 200, "{}");
         assert_string_equal(model_how(model)->ca_pem, cases[i].used);
-        assert_string_equal(model_how(model)->certificate_pem, "-----BEGIN CERTIFICATE-----mine");
+        assert_string_equal(model_how(model)->certificate_pem, CERTIFICATE("mine"));
     }
     kube_client_free(client);
 }
@@ -349,15 +352,17 @@ static void a_plugin_may_give_a_client_certificate(void **state)
 {
     struct model *model = *state;
     struct plugin plugin = {
-        .result = {.output = CREDENTIAL("{\"clientCertificateData\":\"-----BEGIN CERTIFICATE-----\\n\","
-                                        "\"clientKeyData\":\"-----BEGIN RSA PRIVATE KEY-----\\n\"}")}};
+        .result = {.output = CREDENTIAL("{\"clientCertificateData\":\"-----BEGIN "
+                                        "CERTIFICATE-----\\nmine\\n-----END CERTIFICATE-----\\n\","
+                                        "\"clientKeyData\":\"-----BEGIN RSA PRIVATE "
+                                        "KEY-----\\nMHcC\\n-----END RSA PRIVATE KEY-----\\n\"}")}};
     env_sim_on_child(model->env, run_plugin, &plugin);
     struct kube_client *client = kube_client_make(model->env, config_with_plugin());
     struct seen seen = {0};
     get(client, &seen);
     struct env_sim_call *call = model_next(model);
     assert_null(token_of(call));
-    assert_string_equal(model_how(model)->certificate_pem, "-----BEGIN CERTIFICATE-----\n");
+    assert_string_equal(model_how(model)->certificate_pem, CERTIFICATE("mine"));
     model_answer(model, call, 200, "{}");
     assert_int_equal(seen.outcome, KUBE_OK);
     kube_client_free(client);
@@ -371,7 +376,7 @@ static void a_rotated_ca_is_read_with_a_plugin_too(void **state)
     struct kube_config *config = config_with_plugin();
     config->exec->provide_cluster_info = true;
     config->ca_file = xstrdup("/ca");
-    config->server.ca_pem = xstrdup("-----BEGIN CERTIFICATE-----old");
+    config->server.ca_pem = xstrdup(CERTIFICATE("oldA"));
     struct kube_client *client = kube_client_make(model->env, config);
     struct seen seen = {0};
     static const struct {
@@ -380,10 +385,10 @@ static void a_rotated_ca_is_read_with_a_plugin_too(void **state)
         bool is_refused; /* as after a certificate that is not trusted, or a 401 */
         unsigned runs;
     } steps[] = {
-        {"-----BEGIN CERTIFICATE-----old", "-----BEGIN CERTIFICATE-----old", 0, false, 1},
-        {"-----BEGIN CERTIFICATE-----two", "-----BEGIN CERTIFICATE-----two", 61, false, 1},
-        {"-----BEGIN CERTIFICATE-----new", "-----BEGIN CERTIFICATE-----new", 1, true, 2},
-        {"half", "-----BEGIN CERTIFICATE-----new", 61, true, 3},
+        {CERTIFICATE("oldA"), CERTIFICATE("oldA"), 0, false, 1},
+        {CERTIFICATE("twoA"), CERTIFICATE("twoA"), 61, false, 1},
+        {CERTIFICATE("newA"), CERTIFICATE("newA"), 1, true, 2},
+        {"half", CERTIFICATE("newA"), 61, true, 3},
     };
     for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
         env_sim_file_put(model->env, "/ca", steps[i].file);
@@ -397,7 +402,8 @@ static void a_rotated_ca_is_read_with_a_plugin_too(void **state)
         assert_string_equal(model_how(model)->ca_pem, steps[i].used);
         assert_int_equal(plugin.runs, steps[i].runs);
     }
-    assert_non_null(strstr(plugin.environment, "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tbmV3")); /* the new CA */
+    assert_non_null(
+        strstr(plugin.environment, "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tCm5ld0EK")); /* the new CA */
     kube_client_free(client);
 }
 

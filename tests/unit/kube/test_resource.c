@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "env/url.h"
 #include "kube/resource.h"
 
 #include <setjmp.h>
@@ -122,8 +123,8 @@ static void a_query_is_encoded_and_appended(void **state)
 static void unreserved_characters_stay(void **state)
 {
     (void)state;
-    CLEANUP_FREE char *same = kube_percent_encode("azAZ09-._~");
-    CLEANUP_FREE char *high = kube_percent_encode("\x01\x7F\xFF");
+    CLEANUP_FREE char *same = url_escape("azAZ09-._~");
+    CLEANUP_FREE char *high = url_escape("\x01\x7F\xFF");
     assert_string_equal(same, "azAZ09-._~");
     assert_string_equal(high, "%01%7F%FF");
 }

@@ -2,6 +2,7 @@
 #include "audit/render/postmortem/document.h"
 
 #include "audit/render/postmortem/postmortem.h"
+#include "base/utf8.h"
 #include "cli/escape.h"
 #include "postmortem_style.h"
 
@@ -93,12 +94,9 @@ static void escape_markdown(struct buf *out, const char *text)
 /* Without control characters, and cut at the limit. */
 static void add_plain(struct buf *out, const char *text)
 {
-    size_t length = strnlen(text, TEXT_BYTES_MAX);
-    while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80) /* within a character */
-        length--;
-    CLEANUP_FREE char *start = xstrndup(text, length);
+    CLEANUP_FREE char *start = utf8_cut(text, TEXT_BYTES_MAX);
     escape_plain(out, start);
-    if (text[length])
+    if (text[strlen(start)])
         buf_add_text(out, " … (cut)");
 }
 

@@ -2,6 +2,7 @@
  *
  * `verify` and `backup`. */
 #include "audit/audit.h"
+#include "base/hex.h"
 #include "cli/escape.h"
 #include "journal/journal.h"
 
@@ -110,11 +111,8 @@ static size_t heads_for(const struct audit *audit, size_t index, const struct jo
 /* ID:SEQ:HASH as `--head` takes it, the caller's. */
 static char *head_text(const struct audit_journal *journal, const struct journal_verify_result *result)
 {
-    struct buf text = BUF_INIT(256);
-    buf_addf(&text, "%s:%" PRId64 ":", journal->meta->journal_id, result->head_seq);
-    for (size_t i = 0; i < SHA256_SIZE; i++)
-        buf_addf(&text, "%02x", result->head_hash[i]);
-    return buf_take(&text);
+    CLEANUP_FREE char *hash = hex_encode(result->head_hash, SHA256_SIZE);
+    return xasprintf("%s:%" PRId64 ":%s", journal->meta->journal_id, result->head_seq, hash);
 }
 
 int audit_verify(struct audit *audit, const struct audit_verify_options *options, bool *ret_is_intact,

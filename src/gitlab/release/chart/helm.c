@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "gitlab/release/chart/helm.h"
 
-#include "base/utf8.h"
 #include "env/blame.h"
 #include "gitlab/release/chart/redact.h"
+#include "kube/wire.h"
 
 #include <utlist.h>
 
@@ -262,31 +262,6 @@ void helm_show_chart(struct helm *helm, enum helm_program program, const char *a
     enqueue(helm, make_run(helm, program, (const char *[]){"show", "chart", archive, NULL}), done, context);
 }
 
-/* Helm reads the JSON as YAML, which refuses or folds some characters that JSON leaves bare (U+007F, U+0085,
- * U+2028 and more). All of them are below U+10000, and are safe when escaped. */
-static char *values_as_yaml(const cJSON *values)
-{
-    CLEANUP_FREE char *json = json_print(values);
-    size_t length = strlen(json);
-    struct buf yaml = BUF_INIT(length * strlen("\\u0000") + 1);
-    for (size_t at = 0; at < length;) {
-        const unsigned char *bytes = (const unsigned char *)json + at;
-        size_t size = MAX(utf8_sequence_length(bytes, length - at), (size_t)1);
-        if (size == 3)
-            buf_addf(&yaml, "\\u%04x",
-                     (bytes[0] & 0x0FU) << 12 | (bytes[1] & 0x3FU) << 6 | (bytes[2] & 0x3FU));
-        else if (size == 2)
-            buf_addf(&yaml, "\\u%04x", (bytes[0] & 0x1FU) << 6 | (bytes[1] & 0x3FU));
-        else if (bytes[0] == 0x7F)
-            buf_add_text(&yaml, "\\u007f");
-        else
-            buf_add(&yaml, bytes, size);
-        at += size;
-    }
-    buf_add_char(&yaml, '\n');
-    return buf_take(&yaml);
-}
-
 void helm_template(struct helm *helm, enum helm_program program, const char *archive,
                    const struct chart_request *request, env_child_done *done, void *context)
 {
@@ -300,6 +275,7 @@ void helm_template(struct helm *helm, enum helm_program program, const char *arc
         add_argument(run, xasprintf("--api-versions=%.*s", (int)length, rest));
         rest += length + (rest[length] == ',');
     }
-    run->input = values_as_yaml(request->values);
+    CLEANUP_FREE char *values = json_print(request->values);
+    run->input = kube_json_for_yaml(values, strlen(values));
     enqueue(helm, run, done, context);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "gitlab/release/chart/provenance.h"
 
+#include "base/base64.h"
 #include "base/yaml.h"
 #include "gitlab/release/chart/settings.h"
-
-#include <openssl/evp.h>
 
 enum { PACKET_TAG_BIT = 0x80 }; /* set in the first byte of every OpenPGP packet */
 
@@ -91,11 +90,9 @@ static bool decode_block(char **rest, struct buf *ret)
     }
     if (!str_equal(line, "-----END PGP PUBLIC KEY BLOCK-----"))
         return false;
-    const char *text = buf_text(&encoded);
-    CLEANUP_FREE unsigned char *bytes = xmalloc(encoded.length + 1);
-    int length = EVP_DecodeBlock(bytes, (const unsigned char *)text, (int)encoded.length);
-    length -= str_ends_with(text, "=") + str_ends_with(text, "==");
-    return length > 0 && buf_add(ret, bytes, (size_t)length) == 0;
+    size_t length = 0;
+    CLEANUP_FREE char *bytes = base64_decode(buf_text(&encoded), &length);
+    return length > 0 && buf_add(ret, bytes, length) == 0;
 }
 
 int chart_keyring_decode(const char *bytes, size_t length, struct buf *ret, struct error **err)
