@@ -105,7 +105,7 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_DELETE_UNCONFIRMED "unconfirmed, but the object is " HISTORY_GONE_AS_INTENDED
 
 /* What an entry's reason says to people, as members of its detail. Reports read these, so that a sentence can
- * be reworded. Versions up to 0.11 wrote only the sentence, and read only that.
+ * be reworded. Versions up to 0.11 wrote only the sentence.
  *
  * In an `intent` or a `wait_begin`: an array with each hook that the entry starts, awaits or ends. An item is
  * {hook, pod?, attempt?, result?}. A failure adds HISTORY_MESSAGE, HISTORY_FAILURE and HISTORY_EXIT_CODE. */

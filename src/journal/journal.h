@@ -241,7 +241,7 @@ enum journal_head_verdict journal_check_head(struct journal *journal, const char
 
 /* Counters for /metrics. */
 struct journal_metrics {
-    int64_t entries, commits, commit_us_total, commit_us_max, wal_bytes, file_bytes, pruned_seq;
+    int64_t entries, commits, wal_bytes, file_bytes, pruned_seq;
     int64_t disk_bytes, disk_available_bytes; /* of its file system; both 0 if unknown */
     int open_steps, open_operations, open_waits;
     bool is_damaged; /* the start or retention has met a damaged page of old history */

@@ -10,8 +10,8 @@
 #include "kube/object.h"
 
 #define LEASE_US (30 * US_PER_S)
-/* Do not raise this. A standby of 0.8 waits only 55 s after the Lease is deleted, and would take over while a
- * longer Lease was still valid. */
+/* Do not raise this. During an upgrade, a standby of the last release waits only 55 s after the Lease is
+ * deleted, and would take over while a longer Lease was still valid. */
 #define LONG_LEASE_US (55 * US_PER_S)
 #define RENEW_EVERY_US (5 * US_PER_S)
 /* The first renewal comes early to publish the journal's head, which the acquiring write does not carry. */

@@ -218,7 +218,6 @@ static void note_durable(struct journal *journal)
         batch_free(STEAL(journal->spare));
     int64_t took_us = env_boot_us(journal->env) - journal->given_us;
     histogram_observe(&journal->commits, took_us);
-    journal->commit_us_max = MAX(journal->commit_us_max, took_us);
     journal->retries = 0;
     health_note_unlocked(journal);
     end_watching(journal);

@@ -153,7 +153,6 @@ struct journal {
     void *on_health_context;
 
     struct histogram commits;
-    int64_t commit_us_max;
 };
 
 /* append.c: the one way to append; *entry needs kind and what its kind has, the rest is filled in. */

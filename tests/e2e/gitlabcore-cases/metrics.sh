@@ -31,7 +31,6 @@ case_metrics() {
         [ "$name" != neoset_object_skipped ] || name="# TYPE $name"
         expect_match . grep "^${name}[ {]" "$state/metrics"
     done
-    # promtool objects to the unit of two released names.
-    grep -v neoset_journal_commit_microseconds "$state/metrics" | promtool check metrics
+    promtool check metrics <"$state/metrics"
     k delete neoset mysql --cascade=foreground
 }

@@ -158,11 +158,6 @@ static void exhausted_retries_do_not_depend_on_the_message(void **state)
     assert_false(next_leader_recreates(*state, "{\"status\":{\"message\":\"Other words.\"}}"));
 }
 
-static void the_message_counts_under_a_released_crd(void **state)
-{
-    assert_false(next_leader_recreates(*state, "{\"status\":{\"retriesExhaustedGeneration\":null}}"));
-}
-
 static void exhausted_retries_of_an_earlier_generation_do_not_count(void **state)
 {
     assert_true(next_leader_recreates(*state, "{\"status\":{\"retriesExhaustedGeneration\":1}}"));
@@ -591,7 +586,6 @@ int main(void)
         scene_test(a_frozen_leader_without_a_standby_finishes_its_rollout),
         scene_test(a_failover_grants_no_more_recreations),
         scene_test(exhausted_retries_do_not_depend_on_the_message),
-        scene_test(the_message_counts_under_a_released_crd),
         scene_test(exhausted_retries_of_an_earlier_generation_do_not_count),
         scene_test(a_former_leader_counts_no_failed_set),
         scene_test(a_deleted_lease_never_makes_two_leaders),

@@ -65,22 +65,6 @@ static void a_rejection_after_the_canary_deletes_no_more_pods(void **state)
     assert_true(fake_run_until(fake, "Completed", 60));
 }
 
-static void a_crd_without_gated_ordinals_blocks_no_rollout(void **state)
-{
-    (void)state;
-    CLEANUP_FAKE struct fake *fake = fake_make(2, "db:1");
-    fake_edit(fake, "[{\"conditionType\":\"example.com/leader\"}]", "template", "spec", "readinessGates",
-              NULL);
-    fake_run(fake, 15);
-    fake_set_image(fake, "db:2");
-    for (int i = 0; i < 60; i++) {
-        fake_run(fake, 1);
-        json_remove(json_get(fake->set, "status"), "gatedOrdinals");
-        assert_int_equal(fake_turn(fake), 0);
-    }
-    assert_string_equal(fake_text(fake, "currentImage"), "db:2");
-}
-
 static void assert_json(const cJSON *tree, const char *expected)
 {
     CLEANUP_FREE char *text = json_print_sorted(tree);
@@ -179,7 +163,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_missing_init_image_deletes_no_pod),
         cmocka_unit_test(a_rejection_after_the_canary_deletes_no_more_pods),
-        cmocka_unit_test(a_crd_without_gated_ordinals_blocks_no_rollout),
         cmocka_unit_test(the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected),
         cmocka_unit_test(a_prefetch_pod_has_no_class_that_preempts),
         cmocka_unit_test(a_failed_prefetch_names_the_way_to_other_nodes),

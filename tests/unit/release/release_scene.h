@@ -272,15 +272,6 @@ static inline void remove_from_crd(const char *status_field)
              status_field));
 }
 
-/* Removes the status fields that release 0.2 did not have. */
-static inline void use_released_crd(void)
-{
-    static const char *const fields[] = {"renderBackup", "specChange", "removesAdditions", "chartDefaults",
-                                         "lastJobFailure"};
-    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        remove_from_crd(fields[i]);
-}
-
 static inline void serve_gateway_kind(const char *kind, const char *plural, const char *scope)
 {
     create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions",

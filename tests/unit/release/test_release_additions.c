@@ -152,19 +152,6 @@ SCENARIO(or_with_the_next_chart)
     upgrade_controller_after_an_addition();
 }
 
-SCENARIO(with_the_released_crd_every_addition_is_an_older_one)
-{
-    use_released_crd();
-    install("9.9.1");
-    add_variable("kubectl-set", "OLD");
-    run_for(60);
-    assert_true(has_variable("OLD"));
-    assert_no_writes_for(100);
-    change_values();
-    run_for(60);
-    assert_false(has_variable("OLD"));
-}
-
 /* --- spec.suspend --- */
 
 static void suspend(bool is_suspended)
@@ -385,7 +372,6 @@ int main(int argc, char **argv)
         release_test(fields_of_helm_4_go_when_the_chart_lacks_them),
         release_test(older_additions_are_reported_and_go_with_the_next_values),
         release_test(or_with_the_next_chart),
-        release_test(with_the_released_crd_every_addition_is_an_older_one),
         release_test(a_suspended_release_is_left_alone_and_toggling_runs_no_hook),
         release_test(toggling_does_not_retry_a_failed_migration),
         release_test(an_older_addition_that_cannot_be_marked_yet_is_not_removed),

@@ -243,20 +243,6 @@ SCENARIO(a_restore_without_the_status_keeps_the_defaults)
     assert_string_equal(status_of("valuesDigest"), digest);
 }
 
-SCENARIO(the_crd_of_0_7_loses_no_default_and_no_other_field)
-{
-    remove_from_crd("chartDefaults");
-    take_over();
-    upgrade_to("10.0.0");
-    restart_controller();
-    assert_next_render_has(TAKEN_OVER);
-    edit(CORE "/status", "status: {specChange: null}");
-    await_status("specChange.generation", field(CORE, "metadata.generation"));
-    run_for(30);
-    assert_no_writes_for(120);
-}
-
-/* Under the CRD of 0.7, the chart-info ConfigMap is the only record of the defaults. */
 static void restart_before_chart_info_is_applied(void)
 {
     fault(lab.scene, "403,verb=patch,name=gitlab-chart-info,dry=0,times=0");
@@ -268,17 +254,15 @@ static void restart_before_chart_info_is_applied(void)
     assert_next_render_has("ingress=on issuer=off gateway=off deploys=off calls=off");
 }
 
-SCENARIO(a_hop_keeps_its_ingress_across_an_early_restart_under_the_crd_of_0_7)
+SCENARIO(a_hop_keeps_its_ingress_across_an_early_restart)
 {
-    remove_from_crd("chartDefaults");
     install_as_0_7("9.11.0");
     set_version("10.0.0");
     restart_before_chart_info_is_applied();
 }
 
-SCENARIO(an_install_keeps_its_ingress_across_an_early_restart_under_the_crd_of_0_7)
+SCENARIO(an_install_keeps_its_ingress_across_an_early_restart)
 {
-    remove_from_crd("chartDefaults");
     begin_install("10.0.0");
     restart_before_chart_info_is_applied();
 }
@@ -321,9 +305,8 @@ SCENARIO(an_install_without_helm_4_keeps_its_helm)
     assert_helm_4_waits_for_the_next_chart("10.0.1");
 }
 
-SCENARIO(a_hop_without_helm_4_keeps_its_helm_under_the_crd_of_0_7)
+SCENARIO(a_hop_without_helm_4_keeps_its_helm)
 {
-    remove_from_crd("chartDefaults");
     lab.helm.has_helm4 = false;
     install("9.11.0");
     upgrade_to("10.0.0");
@@ -423,12 +406,11 @@ int main(int argc, char **argv)
         defaults_test(a_registry_service_among_the_extra_objects_stays_in_use),
         defaults_test(another_release_in_the_namespace_is_no_takeover),
         defaults_test(a_restore_without_the_status_keeps_the_defaults),
-        defaults_test(the_crd_of_0_7_loses_no_default_and_no_other_field),
-        defaults_test(a_hop_keeps_its_ingress_across_an_early_restart_under_the_crd_of_0_7),
-        defaults_test(an_install_keeps_its_ingress_across_an_early_restart_under_the_crd_of_0_7),
+        defaults_test(a_hop_keeps_its_ingress_across_an_early_restart),
+        defaults_test(an_install_keeps_its_ingress_across_an_early_restart),
         defaults_test(helm_4_renders_from_chart_10_on_unless_it_is_missing_or_another_is_named),
         defaults_test(an_install_without_helm_4_keeps_its_helm),
-        defaults_test(a_hop_without_helm_4_keeps_its_helm_under_the_crd_of_0_7),
+        defaults_test(a_hop_without_helm_4_keeps_its_helm),
         defaults_test(the_issuer_covers_each_subchart_without_a_certificate_of_the_user),
         defaults_test(a_takeover_keeps_the_issuer_of_a_named_secret_that_it_renewed),
         defaults_test(an_instance_of_0_8_warns_of_a_missing_issuer_until_its_next_chart),

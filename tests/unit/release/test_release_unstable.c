@@ -279,17 +279,6 @@ SCENARIO(a_failover_between_the_digest_and_the_backup_goes_on)
     assert_string_not_equal(generated(), before);
 }
 
-SCENARIO(a_crd_without_the_newer_status_fields_is_enough)
-{
-    use_released_crd();
-    const char *before = install_random();
-    assert_string_equal(status_of("renderBackup"), "");
-    fail_over(NULL);
-    assert_string_equal(generated(), before);
-    assert_no_writes_for(100);
-    assert_int_equal(hook_runs(), 1);
-}
-
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -307,7 +296,6 @@ int main(int argc, char **argv)
         release_test(a_backup_without_a_digest_is_trusted),
         release_test(digests_that_a_rollback_left_behind_generate_nothing),
         release_test(a_failover_between_the_digest_and_the_backup_goes_on),
-        release_test(a_crd_without_the_newer_status_fields_is_enough),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -15,10 +15,8 @@ static const struct field {
     } type;
     size_t offset;
     const char *key;
-    bool is_optional;
 } fields[] = {
-#define X(type, member, key, is_optional)                                                                    \
-    {FIELD_##type, offsetof(struct rollout_status, member), key, is_optional},
+#define X(type, member, key) {FIELD_##type, offsetof(struct rollout_status, member), key},
     NEOSET_ROLLOUT_FIELDS(X)
 #undef X
 };
@@ -26,6 +24,13 @@ static const struct field {
 #define FOR_EACH_FIELD(field)                                                                                \
     for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++)
 #define VALUE(type, rollout, field) (*(ROLLOUT_TYPE_##type *)(void *)((char *)(rollout) + (field)->offset))
+
+static bool is_optional(const struct field *field)
+{
+    return strstr("gatedOrdinals scaledAwayOrdinals ownRevisions previousStart coldStart revisionReusedTime "
+                  "postponedUnder sharedChanges",
+                  field->key);
+}
 
 static cJSON *copy_object(const cJSON *node)
 {
@@ -42,7 +47,7 @@ void rollout_status_read(struct rollout_status *ret, const cJSON *status)
         else if (field->type == FIELD_FLAG)
             VALUE(FLAG, ret, field) = json_bool_or(status, field->key, false);
         else if (field->type == FIELD_NUMBER)
-            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, field->is_optional ? -1 : 0);
+            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, is_optional(field) ? -1 : 0);
         else if (field->type == FIELD_REVISIONS)
             own_revisions_read(&VALUE(REVISIONS, ret, field), json_get(status, field->key));
         else if (field->type == FIELD_OBJECT)
@@ -98,7 +103,7 @@ static bool is_equal(const struct field *field, const struct rollout_status *a,
 const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b)
 {
     FOR_EACH_FIELD (field)
-        if (!field->is_optional && !is_equal(field, a, b))
+        if (!is_optional(field) && !is_equal(field, a, b))
             return field->key;
     /* An older CRD prunes the optional fields, so adding one is no difference: the write would repeat for
      * ever. But a CRD that has stored previousStart also stores a new entry of ownRevisions. */
@@ -134,7 +139,7 @@ static bool is_absent(const struct rollout_status *rollout, const struct field *
 {
     if (field->type == FIELD_OBJECT)
         return !VALUE(OBJECT, rollout, field);
-    if (!field->is_optional)
+    if (!is_optional(field))
         return false;
     if (field->type == FIELD_TEXT)
         return !VALUE(TEXT, rollout, field);

@@ -24,7 +24,7 @@
 
 struct rollout_status {
     bool present; /* status names an update revision */
-#define X(type, member, key, is_optional) ROLLOUT_TYPE_##type member;
+#define X(type, member, key) ROLLOUT_TYPE_##type member;
     NEOSET_ROLLOUT_FIELDS(X)
 #undef X
 };
@@ -44,8 +44,7 @@ static inline bool rollout_status_is_cleared(const struct rollout_status *rollou
 
 void rollout_status_read(struct rollout_status *ret, const cJSON *status);
 void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from);
-/* The key of the first field that b changes, or NULL. An optional field counts only if b changes a value that
- * a has, because then the CRD can store that. */
+/* The key of the first field that b changes, or NULL. */
 const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b);
 bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b);
 /* The members of status for an `advance` step. The caller frees them. */

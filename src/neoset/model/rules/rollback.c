@@ -49,7 +49,7 @@ static struct completion_order order_of(const struct revision_history *history, 
     const cJSON *completed = NULL;
     cJSON_ArrayForEach (completed, history->set->completed_revisions)
         note(history, name, completed->valuestring, position++, &order);
-    /* The list may lag behind the current revision, and an older CRD prunes it. */
+    /* The list may lag behind the current revision. */
     if (rollout->current_was_available && rollout->current_revision)
         note(history, name, rollout->current_revision, position, &order);
     return order;
