@@ -31,6 +31,11 @@ BUILD := build/$(FLAVOUR)
 BASE := $(BUILD:%-$(VARIANT)=%)
 PREFIX ?= /usr/local
 VERSION := $(shell tools/version)
+# Where users find the source and report bugs. The programs' version texts and man pages name it.
+SOURCE_URL ?=
+ifneq ($(word 2,$(SOURCE_URL))$(findstring ",$(SOURCE_URL))$(findstring ',$(SOURCE_URL))$(findstring \,$(SOURCE_URL)),)
+$(error SOURCE_URL must be a URL without spaces, quotes or backslashes)
+endif
 
 PACKAGES := libuv libcurl sqlite3 libcjson yaml-0.1 libcrypto libmicrohttpd zlib
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wundef -Wstrict-prototypes -Wmissing-prototypes \
@@ -209,14 +214,14 @@ $(BASE)/gen/bridge_page.h $(BASE)/gen/postmortem_style.h:
 	@mkdir -p $(@D)
 	@$^ > $@.new && mv $@.new $@
 
-# Writes a line to the target only when it differs, so that a second `make` does nothing.
+# Writes the text to the target only when it differs, so that a second `make` does nothing.
 define record
 	@mkdir -p $(@D)
-	@cmp -s $@ - <<<'$(1)' || echo '$(1)' > $@
+	@echo -e '$(1)' | cmp -s $@ - || echo -e '$(1)' > $@
 endef
-VERSION_LINE := \#define NEOSET_VERSION "$(VERSION)"
+VERSION_LINES := \#define NEOSET_VERSION "$(VERSION)"\n\#define NEOSET_SOURCE_URL "$(SOURCE_URL)"
 $(BASE)/gen/version.h: FORCE
-	$(call record,$(VERSION_LINE))
+	$(call record,$(VERSION_LINES))
 $(BASE)/gen/left-out: FORCE
 	$(call record,$(LEFT_OUT))
 FORCE:

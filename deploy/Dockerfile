@@ -7,6 +7,8 @@
 FROM golang:1.26-bookworm AS source
 WORKDIR /src
 COPY . .
+ARG SOURCE_URL=
+ENV SOURCE_URL=$SOURCE_URL
 RUN make deb
 
 FROM source AS portable-files

@@ -24,6 +24,7 @@ struct options {
     int use_count;
     const char *arguments[OPTION_ARGUMENTS_MAX];
     int argument_count;
+    char *joined; /* KIND/NAME, if the two were given apart */
     char *answer;
 };
 
@@ -452,6 +453,17 @@ static int check_applies(const struct options *options, struct error **err)
     return 0;
 }
 
+static void join_kind_and_name(struct options *options)
+{
+    const struct option_command *command = command_of(options);
+    bool has_one_too_many = command && command->arguments_max == 1 && options->argument_count == 2;
+    if (!has_one_too_many || !options->program->is_kind || !options->program->is_kind(options->arguments[0]))
+        return;
+    options->joined = xasprintf("%s/%s", options->arguments[0], options->arguments[1]);
+    options->arguments[0] = options->joined;
+    options->argument_count = 1;
+}
+
 static int check_arguments(const struct options *options, struct error **err)
 {
     const struct option_program *program = options->program;
@@ -484,6 +496,18 @@ static int answer_completion(struct options *options, struct error **err)
     return 0;
 }
 
+static int answer_version(struct options *options, struct error **err)
+{
+    const char *format = NULL;
+    for (int i = 0; i < options->use_count; i++)
+        if (str_equal(options->uses[i].spec->name, "output"))
+            format = options->uses[i].value;
+    if (format && !str_equal(format, "json"))
+        return error_set(err, ERROR_USAGE, "version has no format %s: use -o json, or omit -o", format);
+    options->answer = format ? option_version_json() : option_version_text(options->program);
+    return 0;
+}
+
 /* True when the command line asked for a text; it is in options->answer then, or *ret_result is an error. */
 static bool answer(struct reader *reader, int *ret_result, struct error **err)
 {
@@ -497,7 +521,7 @@ static bool answer(struct reader *reader, int *ret_result, struct error **err)
                               ? option_family_text(program, options->family)
                               : option_help_text(program, command_of(options));
     else if (reader->wants_version)
-        options->answer = option_version_text(program);
+        *ret_result = answer_version(options, err);
     else if (options->command < 0 && options->argument_count > 0 &&
              str_equal(options->arguments[0], "completion"))
         *ret_result = answer_completion(options, err);
@@ -551,6 +575,7 @@ int option_parse(const struct option_program *program, int argc, char *const *ar
             return error_set(err, ERROR_USAGE, "no command given: see `%s%s%s --help`", program->name,
                              options->family ? " " : "", options->family ? options->family : "");
         find_again(options);
+        join_kind_and_name(options);
         r = check_applies(options, err);
         if (r == 0)
             r = check_arguments(options, err);
@@ -565,6 +590,7 @@ void option_free(struct options *options)
 {
     if (!options)
         return;
+    free(options->joined);
     free(options->answer);
     free(options);
 }

@@ -92,6 +92,8 @@ struct option_program {
     const struct option_term *variables; /* those that are no option's default; may be NULL */
     const struct option_term *files;     /* may be NULL */
     const struct option_term *guesses;   /* commands of other tools, and what to run here; may be NULL */
+    /* Where a command takes one argument, KIND NAME stands for KIND/NAME, as in kubectl. May be NULL. */
+    bool (*is_kind)(const char *word);
     /* Adds the completions that the tables cannot know: values of the option with this name, or with NULL the
      * next argument. word is the part that is typed so far. May be NULL. */
     void (*complete)(const struct options *options, const char *option, const char *word,
@@ -153,6 +155,8 @@ char *option_help_text(const struct option_program *program, const struct option
 char *option_family_text(const struct option_program *program, const char *family);
 char *option_man_text(const struct option_program *program);
 char *option_version_text(const struct option_program *program);
+/* In the form of `kubectl version --client -o json`. */
+char *option_version_json(void);
 /* The entry of names (NULL-terminated) nearest to word by edit distance, or NULL when none is near. */
 const char *option_suggest(const char *word, const char *const *names);
 /* command is one of family ("resize" has "resize plan"); family NULL: any is. And its word behind that. */

@@ -6,6 +6,8 @@
 #include "cli/style.h"
 #include "version.h"
 
+#define SOURCE_SENTENCE "Source and bug reports: " NEOSET_SOURCE_URL
+
 enum { TEXT_COLUMNS = 80, LEFT_COLUMN_MAX = 28 };
 
 /* commands: a mask, 0: all. command NULL: the whole program. */
@@ -250,8 +252,18 @@ char *option_family_text(const struct option_program *program, const char *famil
 char *option_version_text(const struct option_program *program)
 {
     const char *details = program->details ? program->details() : NULL;
-    return xasprintf("%s %s\n%s%s", program->name, NEOSET_VERSION, details ? details : "",
-                     details ? "\n" : "");
+    return xasprintf("%s %s\n%s%s%s", program->name, NEOSET_VERSION, details ? details : "",
+                     details ? "\n" : "", *NEOSET_SOURCE_URL ? SOURCE_SENTENCE "\n" : "");
+}
+
+/* Neither the version nor the address has a character that JSON would escape. */
+char *option_version_json(void)
+{
+    const char *minor = strchr(NEOSET_VERSION, '.') + 1;
+    return xasprintf("{\"clientVersion\":{\"major\":\"%.*s\",\"minor\":\"%.*s\",\"gitVersion\":\"v%s\"},"
+                     "\"source\":\"%s\"}\n",
+                     (int)strcspn(NEOSET_VERSION, "."), NEOSET_VERSION, (int)strcspn(minor, "."), minor,
+                     NEOSET_VERSION, NEOSET_SOURCE_URL);
 }
 
 /* --- man page --------------------------------------------------------------------------------------- */
@@ -428,6 +440,10 @@ char *option_man_text(const struct option_program *program)
             CLEANUP_FREE char *number = xasprintf("%d", code->code);
             man_add_entry(&out, number, code->what);
         }
+    }
+    if (*NEOSET_SOURCE_URL) {
+        buf_add_text(&out, ".SH BUGS\n");
+        man_add_paragraphs(&out, SOURCE_SENTENCE, ".PP");
     }
     if (program->see_also) {
         buf_add_text(&out, ".SH SEE ALSO\n");

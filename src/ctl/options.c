@@ -4,6 +4,7 @@
 #include "cli/sheet.h"
 #include "ctl/library_text.h"
 #include "ctl/state_path.h"
+#include "kube/resource.h"
 
 enum {
     INDEX_GET,
@@ -94,8 +95,7 @@ static const struct option_command commands[] = {
          .more = "A revision has completed once all pods have run it and were available "
                  "together (status.provenRevisionNames). One that served on only some pods has "
                  "no completion recorded. After an adoption, the StatefulSet's last revision has the same "
-                 "template as the NeoSet's first. To see a template, run `kubectl get controllerrevision "
-                 "NAME -o yaml`.\nIn a pipe, the column IS takes the place of STATUS: "
+                 "template as the NeoSet's first.\nIn a pipe, the column IS takes the place of STATUS: "
                  "`stable` is the current revision, `target` the update revision, `was stable` "
                  "one that completed earlier, and `not seen stable` any other.",
          .arguments_min = 1,
@@ -370,6 +370,11 @@ static const struct option_spec specs[] = {
      .help = "watch until the rollout ends, or a StatefulSet's volumes have their size; redraws on a "
              "terminal, otherwise prints a line for each change",
      .commands = OF(STATUS)},
+    {.name = "revision",
+     .value = "N",
+     .help = "print the pod template of this revision, as YAML or with -o json",
+     .commands = OF(HISTORY)},
+    {.name = "client", .help = "for `version`, as in kubectl", .commands = OF(END), .is_hidden = true},
     {.name = "to-revision",
      .value = "N",
      .help = "revision number from `neosetctl history`",
@@ -619,6 +624,12 @@ static const struct option_exit exits[] = {
     {0},
 };
 
+static bool is_kind(const char *word)
+{
+    enum kube_resource resource;
+    return kube_resource_by_name(word, &resource) == 0;
+}
+
 const struct option_program neosetctl_program = {
     .name = "neosetctl",
     .summary = "inspect NeoSets, control their rollouts and expand volumes",
@@ -632,6 +643,7 @@ const struct option_program neosetctl_program = {
     .exits = exits,
     .usage_exit = NEOSETCTL_EXIT_USAGE,
     .details = library_text,
+    .is_kind = is_kind,
     .files = state_path_files,
     .guesses = (const struct option_term[]){{"rollback", "neosetctl undo NAME"},
                                             {"describe", "neosetctl status NAME"},

@@ -21,6 +21,10 @@ int ctl_report_status(struct out *out, const struct sheet_look *look, const stru
  * only when the state does. journals may be NULL. The caller frees the result. */
 char *ctl_status_line(const struct set_view *set, const struct pod_views *pods,
                       const struct journals_view *journals);
+/* Prints the pod template of the revision with this number. Errors: -ERROR_NOT_FOUND, -ERROR_USAGE. */
+int ctl_report_revision(struct out *out, const struct sheet_look *look, const struct set_view *set,
+                        const struct revision_views *revisions, const cJSON *objects, int64_t number,
+                        struct error **err);
 void ctl_report_history(struct out *out, const struct sheet_look *look, const struct set_view *set,
                         const struct revision_views *revisions, const cJSON *objects, int64_t now_us);
 /* Prints why the NeoSet is waiting: the cause in one sentence, the findings, and the next command. journal

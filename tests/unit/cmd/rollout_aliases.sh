@@ -20,6 +20,7 @@ says 1 'not done within --timeout' rollout status neo/mysql --timeout 1s
 says 0 'not reconciled yet' rollout status mysql --watch=false
 reconcile
 says 0 '1 of 1 updated, 1 ready' rollout status neoset/mysql
+says 0 '1 of 1 updated, 1 ready' rollout status neoset mysql
 sed 's/name: mysql/name: vault/; s/app: db/app: vault/g; s/serviceName/updateStrategy: {type: OnDelete}, &/' "$scratch/set.yaml" >"$scratch/vault.yaml"
 says 0 created apply -f "$scratch/vault.yaml"
 reconcile
@@ -34,6 +35,16 @@ says 0 'mysql paused' rollout pause mysql
 says 0 'mysql resumed' -n default rollout resume mysql
 says 0 restart rollout restart mysql --dry-run=server
 says 0 REVISION rollout history mysql
+says 0 'mysql is not paused' rollout resume neo mysql
+says 64 'unexpected argument vault' rollout status mysql vault
+says 64 'kubectl rollout status statefulset/db' rollout status sts db
+says 0 '^metadata: .*image: "?db:1' rollout history neoset vault --revision 1
+is "the template as JSON" '["metadata","spec"] db:2' \
+    "$(neosetctl rollout history vault --revision=2 -o json | gojq -r '"\(keys) \(.spec.containers[0].image)"')"
+says 0 REVISION rollout history vault --revision 0
+says 1 'has no revision 3' rollout history vault --revision 3
+says 64 'revision' rollout history vault --revision last
+says 64 'use -o yaml or json' rollout history vault --revision 1 -o csv
 says 2 'revision' rollout undo mysql --to-revision=7
 for word in status undo restart history pause resume; do
     says 64 "kubectl rollout $word statefulset/db -n default" rollout "$word" sts/db
@@ -47,6 +58,12 @@ says 1 '^neosetctl: no NeoSet other' get other
 says 0 'rollout status the same as .status --watch' rollout --help
 says 64 'unknown command rollout stop' rollout stop mysql
 says 0 '^neosetctl [0-9].* SQLite [0-9.]+ $' version
+is "version --client" "$(neosetctl version)" "$(neosetctl version --client)"
+version=$(neosetctl version | sed -n 's/^neosetctl //p')
+is "version -o json" "v$version ${version%.*}" \
+    "$(neosetctl version --client -o json | gojq -r '.clientVersion | "\(.gitVersion) \(.major).\(.minor)"')"
+says 64 'use -o json' version -o csv
+says 64 'not an option of get' get --client
 is "neoset-audit's version" "$(neoset-audit --version)" "$(neoset-audit version)"
 
 report
