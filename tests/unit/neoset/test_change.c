@@ -58,6 +58,24 @@ static enum change_method method_of(const char *from, const char *to, struct cha
     return change.method;
 }
 
+static void naming_a_preset_restarts_nothing(void **state)
+{
+    (void)state;
+#define ANNOTATED(annotations, image)                                                                        \
+    "{\"metadata\":{\"annotations\":{\"apps.neo.io/preset\":\"vault\"," annotations                          \
+    "}},\"spec\":{\"containers\":[{\"name\":\"db\",\"image\":\"" image "\"}]}}"
+    static const enum neoset_strategy strategies[] = {NEOSET_IN_PLACE, NEOSET_ROLLING_UPDATE,
+                                                      NEOSET_RECREATE};
+    for (size_t i = 0; i < ARRAY_SIZE(strategies); i++) {
+        struct change_input input = {.strategy = strategies[i], .lacks_gate = true};
+        assert_int_equal(method_of(OLD, ANNOTATED("\"note\":\"a\"", "db:1"), input), CHANGE_METADATA);
+        assert_int_equal(method_of(ANNOTATED("\"note\":\"a\"", "db:1"), OLD, input), CHANGE_METADATA);
+        assert_int_equal(method_of(OLD, ANNOTATED("\"note\":\"a\"", "db:2"), input), CHANGE_RECREATE);
+        assert_int_equal(method_of(OLD, ANNOTATED("\"note\":\"b\"", "db:1"), input),
+                         strategies[i] == NEOSET_IN_PLACE ? CHANGE_METADATA : CHANGE_RECREATE);
+    }
+}
+
 static void a_hash_or_a_restart_annotation_recreates_the_pod(void **state)
 {
     (void)state;
@@ -191,6 +209,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_has_a_method),
+        cmocka_unit_test(naming_a_preset_restarts_nothing),
         cmocka_unit_test(a_hash_or_a_restart_annotation_recreates_the_pod),
         cmocka_unit_test(a_new_image_gets_new_files_from_its_init_container),
         cmocka_unit_test(a_sidecar_gets_new_files_too),

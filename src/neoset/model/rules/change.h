@@ -8,6 +8,9 @@
 #include "neoset/model/rules/resize.h"
 #include "neoset/model/rules/template.h"
 
+/* Tells `neosetctl convert` which hooks to add. It means nothing to a pod, so it never restarts one. */
+#define NEOSET_PRESET_ANNOTATION "apps.neo.io/preset"
+
 /* The most disruptive part of an update. */
 enum change_method {
     CHANGE_NONE,     /* the templates are equal: only the revision label is patched */
