@@ -254,15 +254,21 @@ done
 for i in {1..2000}; do set_of "db$i" '' "$claims"; done | ctl resize job -n prod -f - >/dev/null
 is "too many sets for one Job" "2 1" "$? $(grep -c 'too many for one Job' "$scratch/errors")"
 
-init_warnings() { # the init container's fields [more spec]
+init_warnings() { # the init container's fields [more spec] [more containers] [more of the pod]
     convert >/dev/null <<<"{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {${2:-}
-        template: {spec: {initContainers: [{name: chown, $1}], containers: [{name: db, image: 'db:1'}]}}}}"
+        template: {spec: {initContainers: [{name: chown, $1}], containers: [{name: db, image: 'db:1'}, ${3:-}], ${4:-}}}}}"
     grep -c 'Each new tag will recreate.*init container chown.*in-place.md' "$scratch/errors"
 }
 is "an init container with the same image" 1 "$(init_warnings "image: 'db:1'")"
 is "no advice to keep the results of one that writes configuration" "0 1" \
     "$(init_warnings "image: 'db:1', envFrom: [{configMapRef: {name: db}}], volumeMounts: [{name: data, mountPath: /data}]"
     ) $(grep -c 'Each new tag will recreate' "$scratch/errors")"
+warns_without_advice() { is "no advice if $1" "0 1" "$(init_warnings "${@:2}") $(grep -c 'Each new tag will recreate' "$scratch/errors")"; }
+warns_without_advice "a preStop recreates the pod anyway" "image: 'db:1'" '' "{name: b, image: 'db:1', lifecycle: {preStop: {exec: {command: [a]}}}}"
+warns_without_advice "another controller's gate does" "image: 'db:1'" '' '' 'readinessGates: [{conditionType: example.com/lb}]'
+warns_without_advice "a second init container does" "image: 'db:1'}, {name: b, image: 'db:1', volumeMounts: [{name: c, mountPath: /c}]" '' '' \
+    'volumes: [{name: c, emptyDir: {}}]'
+is "two init containers that set owners" 1 "$(init_warnings "image: 'db:1'}, {name: b, image: 'db:1'")"
 is "with another image" 0 "$(init_warnings "image: 'busybox:1'")"
 is "a sidecar" 0 "$(init_warnings "image: 'db:1', restartPolicy: Always")"
 is "its results are kept" 0 "$(init_warnings "image: 'db:1'" 'updateStrategy: {inPlaceUpdateStrategy: {keepInitResults: [chown]}},')"
