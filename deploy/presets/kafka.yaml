@@ -1,7 +1,7 @@
-# A patch for `neosetctl adopt` and `convert`: Kafka with KRaft, from Bitnami's chart "kafka". See docs/reference/preset-kafka.md.
+# A patch for `neosetctl adopt` and `convert`: Kafka with KRaft, from Bitnami's chart "kafka". See docs/reference/presets.md.
 spec:
   updateStrategy:
-    podDisruptionBudget: kafka-controller # The chart names it like the StatefulSet. A second --patch can change it.
+    podDisruptionBudget: kafka-controller # The chart's default. --preset finds the name by itself.
   hooks:
     beforeUpdate:
       fromContainer: kafka

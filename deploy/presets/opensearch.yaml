@@ -1,8 +1,8 @@
 # A patch for `neosetctl adopt` and `neosetctl convert`: OpenSearch, from the OpenSearch project's chart "opensearch".
-# docs/reference/preset-opensearch.md lists the variables for another user, port or CA.
+# docs/reference/presets.md lists the variables for another user, port or CA.
 spec:
   updateStrategy:
-    podDisruptionBudget: opensearch-cluster-master-pdb # The StatefulSet's name, followed by -pdb. A second --patch can change it.
+    podDisruptionBudget: opensearch-cluster-master-pdb # The chart's default. --preset finds the name by itself.
   hooks:
     beforeUpdate:
       fromContainer: opensearch

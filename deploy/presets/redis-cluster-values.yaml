@@ -1,5 +1,5 @@
 # Values for CloudPirates' chart redis with architecture=cluster: a primary switches over when its pod is evicted or deleted.
-# docs/reference/preset-redis-cluster.md explains them. The script is that of redis-cluster.yaml.
+# docs/reference/presets.md explains them. The script is that of redis-cluster.yaml.
 customScripts:
   preStop:
     enabled: true

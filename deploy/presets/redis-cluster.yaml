@@ -1,5 +1,5 @@
 # A patch for `neosetctl adopt` and `convert`: Redis Cluster, from CloudPirates' chart redis with architecture=cluster.
-# docs/reference/preset-redis-cluster.md explains it. redis-cluster-values.yaml runs the same script in a drain.
+# docs/reference/presets.md explains it. redis-cluster-values.yaml runs the same script in a drain.
 spec:
   hooks:
     beforeUpdate:

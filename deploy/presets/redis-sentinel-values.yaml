@@ -1,5 +1,5 @@
 # Values for the chart redis-ha: the primary switches over when its pod is evicted or deleted.
-# docs/reference/preset-redis-sentinel.md explains them. The long script is that of redis-sentinel.yaml.
+# docs/reference/presets.md explains them. The long script is that of redis-sentinel.yaml.
 #
 # When all pods stop seconds apart, a switchover can lose writes that the unchanged chart keeps. So drains take one pod at a time.
 podDisruptionBudget: {maxUnavailable: 1, minAvailable: null}

@@ -1,5 +1,5 @@
 # A patch for `neosetctl adopt` and `convert`: Redis or Valkey with Sentinel, from the chart redis-ha.
-# docs/reference/preset-redis-sentinel.md explains it. redis-sentinel-values.yaml runs the same script in a drain.
+# docs/reference/presets.md explains it. redis-sentinel-values.yaml runs the same script in a drain.
 spec:
   hooks:
     beforeUpdate:

@@ -1,4 +1,4 @@
-# Vault with Raft storage, for HashiCorp's chart. A patch for `neosetctl adopt` and `convert`: see docs/reference/preset-vault.md.
+# Vault with Raft storage, for HashiCorp's chart. A patch for `neosetctl adopt` and `convert`: see docs/reference/presets.md.
 # No hook switches over, because Vault labels its active pod, and hands over when that pod is stopped.
 spec:
   updateStrategy:
@@ -6,7 +6,7 @@ spec:
     primary:
       selector: {matchLabels: {vault-active: "true"}}
       count: 1
-    podDisruptionBudget: vault # The chart names it like the StatefulSet. A second --patch can change it.
+    podDisruptionBudget: vault # The chart's default. --preset finds the name by itself.
   hooks:
     # A pod is Ready as soon as it is unsealed, even if the leader cannot reach it.
     afterUpdate:

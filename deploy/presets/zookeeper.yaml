@@ -1,8 +1,8 @@
 # A patch for `neosetctl adopt` and `neosetctl convert`: ZooKeeper, from CloudPirates' chart "zookeeper".
-# See docs/reference/preset-zookeeper.md.
+# See docs/reference/presets.md.
 spec:
   updateStrategy:
-    podDisruptionBudget: zookeeper # The chart names it like the StatefulSet. A second --patch can change it.
+    podDisruptionBudget: zookeeper # The chart's default. --preset finds the name by itself.
   hooks:
     beforeUpdate:
       fromContainer: zookeeper

@@ -5,6 +5,7 @@
 #include "ctl/library_text.h"
 #include "ctl/state_path.h"
 #include "kube/resource.h"
+#include "presets.h"
 
 enum {
     INDEX_GET,
@@ -204,7 +205,9 @@ static const struct option_command commands[] = {
          .more =
              "Reads standard input or -f, and prints YAML. Converts the named StatefulSets, or all of them, "
              "and points their autoscalers at the NeoSets. Other objects pass through. Each NeoSet is "
-             "annotated so that Helm, Flux and Argo CD do not delete it.\nIf the StatefulSet is already "
+             "annotated so that Helm, Flux and Argo CD do not delete it. The annotation "
+             "apps.neo.io/preset on a StatefulSet or its pod template works like --preset, for that set "
+             "only.\nIf the StatefulSet is already "
              "running, run `neosetctl adopt` first. Otherwise the NeoSet is refused, or Argo CD prunes the "
              "StatefulSet with all its pods.",
          .arguments_max = OPTION_ARGUMENTS_MAX - 1},
@@ -410,6 +413,10 @@ static const struct option_spec specs[] = {
     {.name = "allow-lookup",
      .help = "adopt although the Helm chart looks up a StatefulSet, and will find none",
      .commands = OF(ADOPT)},
+    {.name = "preset",
+     .value = "NAME",
+     .help = "hooks for a public chart, applied before any patch: " PRESET_NAMES,
+     .commands = OF(ADOPT) | OF(CONVERT) | OF(RUN_HOOK)},
     {.name = "patch",
      .letter = 'p',
      .value = "PATCH",
@@ -564,7 +571,7 @@ static const struct option_example examples[] = {
     {"adopt", "Preview the steps, then print the NeoSet manifest",
      "neosetctl adopt statefulset/db --dry-run &&" OPTION_NEXT_LINE
      "neosetctl adopt statefulset/db --dry-run -o yaml"},
-    {"adopt", "Add the hooks of a preset", "neosetctl adopt statefulset/db --patch-file redis-sentinel.yaml"},
+    {"adopt", "Add the hooks of a preset", "neosetctl adopt statefulset/db --preset redis-sentinel"},
     {"adopt", "Convert a StatefulSet, then restore it",
      "neosetctl adopt statefulset/db && neosetctl adopt --undo db"},
     {"convert", "Convert every StatefulSet of an overlay", "kubectl kustomize prod | neosetctl convert"},

@@ -56,10 +56,8 @@ static int prepare(struct run *run, struct error **err)
     struct ctl_picture picture;
     int r = ctl_picture_read(server, run->wanted->name, &picture, err);
     CLEANUP_JSON cJSON *patched = r == 0 ? json_copy(picture.object) : NULL, *hook_pods = NULL;
-    const cJSON *patch = NULL;
-    cJSON_ArrayForEach (patch, run->patches)
-        if (r == 0)
-            r = convert_patch_try(patched, patch, err);
+    if (r == 0)
+        r = convert_patches_try(patched, run->patches, err);
     CLEANUP_FREE char *selector = xasprintf(NEOSET_HOOK_LABEL "=%s", run->wanted->name);
     if (r == 0)
         r = ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &hook_pods, err);

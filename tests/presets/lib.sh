@@ -24,7 +24,7 @@
 #                                  runs without set -e.
 #   move_leader POD                Makes that pod the leader.
 # It may define these:
-#   preset                         Prints the patch, by default deploy/presets/DATABASE.yaml.
+#   preset_flag                    Prints the flag that adds the hooks, by default --preset=DATABASE.
 #   prepare, initialize            Run just before and just after the StatefulSet is created.
 #   before_rollout, check_rollout  Prepare and make more checks of a rollout, such as expect 0 result .redSeconds.
 #   before_eviction                Waits until the database allows another switchover.
@@ -42,7 +42,7 @@ export PYTHONDONTWRITEBYTECODE=1
 set=db container='' replicas=3 shards=1 pod_security=restricted image='' next_image='' old_image='' chart='' extra_rows=()
 bench_events='rollout eviction'
 declare -A skip=()
-preset() { cat "deploy/presets/$db.yaml"; }
+preset_flag() { echo "--preset=$db"; }
 prepare() { :; }
 initialize() { :; }
 before_rollout() { :; }
@@ -103,6 +103,8 @@ await_health() { eventually all_are_ready; eventually is_healthy; }
 
 # --- deploying ---
 
+patch_flag() { cat >"$state/patch.yaml" && echo "--patch-file=$state/patch.yaml"; } # of standard input
+
 render_chart() { # RELEASE HELM_FLAG...
     "${HELM:-$("$E2E_DIR/tools/build" --version "$E2E_VERSION" helm)/helm}" template "$1" "$CHARTS/$chart" --namespace "$ns" \
         --kube-version "$E2E_VERSION" --no-hooks "${@:2}"
@@ -132,9 +134,8 @@ deploy() { # [JQ_FILTER for the NeoSet]
     if [ "$kind" = statefulset ]; then
         render | k apply -f -
     else
-        preset >"$state/preset.yaml"
         # gojq's YAML output would drop a script's leading newline, which starts a rollout.
-        render | gojq -r '"---", tojson' | ctl convert --patch-file "$state/preset.yaml" |
+        render | gojq -r '"---", tojson' | ctl convert "$(preset_flag)" |
             gojq --yaml-input "values | if .kind == \"NeoSet\" then ${1:-.} end" | k apply -f -
     fi
 } >/dev/null
@@ -174,8 +175,7 @@ install_statefulset() {
 } >/dev/null
 
 adopt() {
-    preset >"$state/preset.yaml"
-    ctl adopt "statefulset/$set" --yes --patch-file "$state/preset.yaml" &>>"$state/log/$ns.log"
+    ctl adopt "statefulset/$set" --yes "$(preset_flag)" &>>"$state/log/$ns.log"
     kind=neoset
     roll_out
 }

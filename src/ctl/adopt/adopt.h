@@ -24,6 +24,7 @@ struct ctl_adopt {
     bool goes_back;       /* --undo: restore the StatefulSet */
     bool allows_lookup;   /* the chart may look up a StatefulSet */
     const cJSON *patches; /* an array from convert_patches_read(); may be empty */
+    const char *preset;   /* the value of --preset, whose patch is the first of those; or NULL */
     int64_t limit_us;     /* timeout; a rerun resumes */
     /* Asks the user to confirm. Not called for a dry run. */
     bool (*confirm)(void *context, const char *question);

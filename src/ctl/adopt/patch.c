@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `adopt --patch`. The pods must be adopted under the StatefulSet's own spec, so the patches take effect in
- * the write that unpauses the NeoSet. Until then an annotation holds them, for whoever resumes. */
+ * `adopt --patch` and `--preset`. The pods must be adopted under the StatefulSet's own spec, so the patches
+ * take effect in the write that unpauses the NeoSet. Until then an annotation holds them, for whoever
+ * resumes. */
 #include "ctl/adopt/internal.h"
 
 #include "ctl/convert/patch.h"
+#include "ctl/convert/preset.h"
 #include "neoset/model/rules/change.h"
 
 #define PATCHES_ANNOTATION "apps.neo.io/adoption-patches"
@@ -21,7 +23,7 @@ static int read_patches(const struct adoption *adoption, const struct sight *sig
 {
     const char *text = kube_object_annotation(sight->neo, PATCHES_ANNOTATION);
     if (!is_adopting(sight) || !text) {
-        *ret = is_adopting(sight) ? json_new_array() : json_copy(adoption->wanted->patches);
+        *ret = is_adopting(sight) ? json_new_array() : json_copy(adoption->patches);
         return 0;
     }
     int r = json_parse(text, strlen(text), ret, err);
@@ -30,20 +32,15 @@ static int read_patches(const struct adoption *adoption, const struct sight *sig
 
 void patch_store(const struct adoption *adoption, cJSON *neoset)
 {
-    CLEANUP_FREE char *text = json_print(adoption->wanted->patches);
-    if (adoption->wanted->patches->child)
+    CLEANUP_FREE char *text = json_print(adoption->patches);
+    if (adoption->patches->child)
         json_set_str(json_path(neoset, "metadata", "annotations", NULL), PATCHES_ANNOTATION, text);
 }
 
 int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSON *set, struct error **err)
 {
     CLEANUP_JSON cJSON *patches = NULL;
-    int r = read_patches(adoption, sight, &patches, err);
-    const cJSON *patch = NULL;
-    cJSON_ArrayForEach (patch, patches)
-        if (r == 0)
-            r = convert_patch_apply(set, patch, err);
-    return r;
+    return read_patches(adoption, sight, &patches, err) ?: convert_patches_apply(set, patches, err);
 }
 
 /* The merge patch that turns one object into the other. The caller frees it. */
@@ -93,20 +90,53 @@ int patch_finish(const struct adoption *adoption, const struct sight *sight, cJS
 
 /* --- checks --------------------------------------------------------------------------------------------- */
 
-int patch_check_rerun(const struct adoption *adoption, const struct sight *sight, struct error **err)
+/* The stored patches may begin with more than the command has, such as the name of the PodDisruptionBudget.
+ */
+static bool ends_with(cJSON *stored, const cJSON *patches)
+{
+    while (cJSON_GetArraySize(stored) > cJSON_GetArraySize(patches))
+        cJSON_DeleteItemFromArray(stored, 0);
+    return json_equal(stored, patches);
+}
+
+static int check_rerun(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const struct ctl_adopt *wanted = adoption->wanted;
-    if (!sight->neo || !wanted->patches->child)
+    if (!wanted->patches->child)
         return 0;
     CLEANUP_JSON cJSON *patched = json_copy(sight->neo), *stored = NULL;
     if (is_adopting(sight)
-            ? read_patches(adoption, sight, &stored, NULL) == 0 && json_equal(stored, wanted->patches)
+            ? read_patches(adoption, sight, &stored, NULL) == 0 && ends_with(stored, wanted->patches)
             : patch_apply(adoption, sight, patched, NULL) == 0 && json_equal(patched, sight->neo))
         return 0;
-    return error_set(err, ERROR_REFUSED,
-                     "the adoption of %s was begun without this patch: run the command without it, and then "
-                     "`kubectl patch neoset %s -n %s --type merge --patch-file FILE`",
-                     wanted->name, wanted->name, wanted->server->namespace);
+    return error_set(
+        err, ERROR_REFUSED,
+        "the adoption of %s was begun without this patch or preset: run the command without it, and "
+        "then deploy it, or run `kubectl patch neoset %s -n %s --type merge --patch-file FILE`",
+        wanted->name, wanted->name, wanted->server->namespace);
+}
+
+int patch_choose(struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    const struct ctl_adopt *wanted = adoption->wanted;
+    json_delete(STEAL(adoption->patches));
+    if (sight->neo) {
+        adoption->patches = json_copy(wanted->patches);
+        return check_rerun(adoption, sight, err);
+    }
+    const cJSON *set = sight->set ?: backup_manifest(sight->kept);
+    CLEANUP_OTHER_TOOLS struct other_tools tools = {.server = wanted->server};
+    int r = preset_patches_for(set, wanted->preset, wanted->patches, &tools, &adoption->patches, err);
+    if (r < 0)
+        return error_wrap(err, r, "StatefulSet %s", wanted->name);
+    if (wanted->preset && !preset_annotation(set) && !wanted->is_yaml) {
+        CLEANUP_FREE char *line =
+            xasprintf("A deployment without the preset can remove its hooks. After the adoption, add "
+                      "`" NEOSET_PRESET_ANNOTATION ": %s` to the pod annotations in your chart's values",
+                      wanted->preset);
+        warnings_print(&wanted->server->warnings, line);
+    }
+    return 0;
 }
 
 int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error **err)

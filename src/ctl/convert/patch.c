@@ -4,6 +4,7 @@
 #include "base/documents.h"
 #include "base/json_index.h"
 #include "cli/warnings.h"
+#include "ctl/convert/preset.h"
 #include "ctl/crd.h"
 #include "env/file.h"
 #include "neoset/model/cache/spec.h"
@@ -68,7 +69,8 @@ static int add_text(cJSON *patches, const char *text, size_t length, const char 
 
 int convert_patches_read(const struct options *options, cJSON *patches, struct error **err)
 {
-    int r = 0;
+    const char *preset = option_text(options, "preset");
+    int r = preset ? preset_add(patches, preset, err) : 0;
     for (int i = 0; r == 0 && i < option_count(options, "patch-file"); i++) {
         const char *path = option_text_at(options, "patch-file", i);
         CLEANUP_BUF struct buf text = BUF_INIT(PATCH_BYTES_MAX);
@@ -158,14 +160,22 @@ static void drop_other_hook_form(cJSON *object, const cJSON *patch)
     }
 }
 
-int convert_patch_apply(cJSON *object, const cJSON *patch, struct error **err)
+static int merge_all(cJSON *object, const cJSON *patches, bool guards_lists, struct error **err)
 {
-    drop_other_hook_form(object, patch);
-    return merge(object, patch, "", true, err);
+    int r = 0;
+    for (const cJSON *patch = patches->child; r == 0 && patch; patch = patch->next) {
+        drop_other_hook_form(object, patch);
+        r = merge(object, patch, "", guards_lists, err);
+    }
+    return r;
 }
 
-int convert_patch_try(cJSON *object, const cJSON *patch, struct error **err)
+int convert_patches_apply(cJSON *object, const cJSON *patches, struct error **err)
 {
-    drop_other_hook_form(object, patch);
-    return merge(object, patch, "", false, err);
+    return merge_all(object, patches, true, err);
+}
+
+int convert_patches_try(cJSON *object, const cJSON *patches, struct error **err)
+{
+    return merge_all(object, patches, false, err);
 }

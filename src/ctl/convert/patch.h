@@ -7,9 +7,9 @@
 #include "base/json.h"
 #include "cli/option.h"
 
-/* Appends those of --patch-file, then those of --patch, to the array `patches`. */
+/* Appends those of --preset, --patch-file and --patch, in that order, to the array `patches`. */
 int convert_patches_read(const struct options *options, cJSON *patches, struct error **err);
 /* After an error, object may be partly patched. */
-int convert_patch_apply(cJSON *object, const cJSON *patch, struct error **err);
+int convert_patches_apply(cJSON *object, const cJSON *patches, struct error **err);
 /* The same for a copy that is never deployed: lists are replaced. */
-int convert_patch_try(cJSON *object, const cJSON *patch, struct error **err);
+int convert_patches_try(cJSON *object, const cJSON *patches, struct error **err);

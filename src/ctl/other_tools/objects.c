@@ -135,6 +135,8 @@ static void index_by_term(struct json_index *index, const char *place, const cJS
 const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
                                  const char *namespace)
 {
+    if (!tools->cache)
+        tools->cache = json_new_object();
     if (!json_get(tools->cache, "lists")) {
         json_add_array(tools->cache, "lists");
         index_manifests(tools);

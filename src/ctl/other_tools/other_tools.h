@@ -22,6 +22,9 @@ void other_tools_done(struct other_tools *tools);
 
 /* set is a NeoSet, or the StatefulSet that is about to become one. */
 void other_tools_warn(struct other_tools *tools, const cJSON *set);
+/* The names of the first two PodDisruptionBudgets that select the set's pods, or NULL if the user may not
+ * list them. The caller frees the array. */
+cJSON *other_tools_budgets(struct other_tools *tools, const cJSON *set);
 
 /* Warns if a GitOps tool will revert a change to the pod template of this live NeoSet. */
 void other_tools_warn_of_gitops(struct ctl_server *server, const cJSON *set);

@@ -8,7 +8,7 @@ set=mysql container=mysql image=mysql:8.4.2 next_image=mysql:8.4.2-next old_imag
 extra_rows=(long-statement crash)
 
 image_archives() { tests/presets/conda-image mysql "${1#*:}"; }
-preset() { gojq --yaml-input 'select(.kind == "NeoSet") | {spec: (.spec | {updateStrategy, hooks})}' $example; }
+preset_flag() { gojq --yaml-input 'select(.kind == "NeoSet") | {spec: (.spec | {updateStrategy, hooks})}' $example | patch_flag; }
 prepare() { k create secret generic mysql --from-literal=password="it's a \\ \$test" --from-literal=wrong=wrong; }
 
 # The broken release joins the group, but accepts no connection from another pod.

@@ -49,9 +49,9 @@ row_wrong_password() {
 # A user's copy of the preset of 0.4, in which only the image is edited.
 row_released() {
     git cat-file -e 4d41afe5 || { say "  This needs the git history."; exit 77; }
-    preset() {
+    preset_flag() {
         git show "4d41afe5:deploy/presets/${db/valkey/redis}.yaml" |
-            gojq --yaml-input --arg image "${image%-next}" '.spec.hooks[].template.spec.containers[].image = $image'
+            gojq --yaml-input --arg image "${image%-next}" '.spec.hooks[].template.spec.containers[].image = $image' | patch_flag
     }
     install_statefulset
     adopt

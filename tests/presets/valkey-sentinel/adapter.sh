@@ -6,4 +6,4 @@
 # shellcheck source=../redis-sentinel/adapter.sh
 . tests/presets/redis-sentinel/adapter.sh
 image=valkey:9.1.0 next_image=valkey:9.1.0-next old_image=redis:7.4 driver=tests/presets/redis-sentinel/driver.py
-preset() { cat deploy/presets/redis-sentinel.yaml; }
+preset_flag() { echo --preset=redis-sentinel; }

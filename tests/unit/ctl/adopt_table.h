@@ -37,6 +37,7 @@ static inline int run_adopt(struct ctl_server *server, const struct options *opt
             .goes_back = option_flag(options, "undo"),
             .allows_lookup = option_flag(options, "allow-lookup"),
             .patches = patches,
+            .preset = option_text(options, "preset"),
             .limit_us = limit_us,
             .confirm = option_flag(options, "yes") ? agree : decline,
             .context = out},
