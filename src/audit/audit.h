@@ -161,7 +161,7 @@ struct audit_export {
     const char *name;
     const struct audit_sheet *sheet;
     int (*run)(struct audit *audit, const struct audit_filter *filter, struct error **err);
-    bool reads_incidents; /* it keeps the whole judged history in memory */
+    bool reads_incidents; /* see render/report/judged.h */
 };
 extern const struct audit_export audit_exports[];
 extern const size_t audit_export_count;

@@ -52,7 +52,7 @@ struct whole_operation {
     struct rollout_hold hold;
     bool has_hooks;
     bool is_edit;      /* pause, resume, partition, undo, delete or edit */
-    bool is_unplanned; /* not an operation: see unplanned_find() */
+    bool is_unplanned; /* not an operation: see unplanned.h */
     bool is_recorded;  /* written by a version that records actors, troubles and outages */
     bool is_undone;    /* a rollback superseded it */
     bool is_undo;      /* a rollout to an earlier revision */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Outages and troubles outside any operation, such as an OOM kill. See unplanned_find(). */
+ * Outages and troubles outside any operation, such as an OOM kill. */
 #pragma once
 
 #include "audit/join/operation.h"
@@ -13,8 +13,17 @@ int unplanned_read(struct audit *audit, struct part_ref part, struct whole_opera
 
 /* The event for one of these notes' failovers, which has their strings. Call operation_done() on it. */
 struct whole_operation failover_event(struct notes *notes, const struct failover *failover);
-/* Each failover and overlap, and each outage and trouble outside any operation, in the shape of an operation
- * without steps, oldest first. Its id is that of its first note, and its strings belong to notes.  */
-struct whole_operation *unplanned_find(struct notes *notes, size_t *ret_count);
 
-void unplanned_free(struct whole_operation *events, size_t count);
+/* Each failover and overlap, and each outage and trouble outside any operation, in the shape of an operation
+ * without steps. Its id is that of its first note. */
+struct unplanned {
+    struct whole_operation *items;
+    size_t count;
+    struct arena arena;
+};
+
+/* It takes over the strings of the notes. */
+void unplanned_add(struct unplanned *events, struct notes *notes);
+/* Oldest first. */
+void unplanned_sort(struct unplanned *events);
+void unplanned_done(struct unplanned *events);

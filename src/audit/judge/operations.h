@@ -21,9 +21,6 @@ int operations_each_judged(struct audit *audit, const struct releases *releases,
  * notes. Times select as in operations_each_judged(). each must not keep the event. */
 int failovers_each(struct audit *audit, const struct audit_filter *filter, operation_each *each,
                    void *context, struct error **err);
-/* The same for notes that are read already. */
-void failovers_each_noted(struct notes *notes, const struct audit_filter *filter, operation_each *each,
-                          void *context);
 
 /* operations_each_judged(), newest first. A filter for trouble, a reason or one of UNPLANNED_* also finds
  * what happened outside any operation; that takes a scan of the time range. each must not keep the operation.

@@ -42,5 +42,3 @@ void releases_describe(const struct releases *releases, struct whole_operation *
 /* notes are from notes_read() with this filter. */
 void releases_correct(const struct releases *releases, const struct audit *audit,
                       const struct audit_filter *filter, struct notes *notes);
-
-bool outage_matches(const struct pod_outage *outage, const struct audit_filter *filter);

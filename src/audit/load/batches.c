@@ -4,13 +4,14 @@
  * a range of buckets. */
 #include "audit/load/batches.h"
 
+#include "audit/times.h"
 #include "journal/history.h"
 
 #include <uthash.h>
 
 /* Judging this many takes about 30 MB. */
 enum { BATCH_NOTES = 75000 };
-enum { NO_NOTE, NO_OWNER, BUCKET_FIRST, BUCKET_END = UINT8_MAX + 1 };
+enum { NO_BUCKET, BUCKET_FIRST, BUCKET_END = UINT8_MAX + 1 };
 
 /* The entries of one journal, from the first note in the range to the last. */
 struct span {
@@ -39,17 +40,19 @@ static uint8_t bucket_of(const char *namespace, const char *name, size_t name_le
     return (uint8_t)(BUCKET_FIRST + (of_namespace + of_name) % (BUCKET_END - BUCKET_FIRST));
 }
 
-/* Parsing each detail would double the time of a report. */
+/* Parsing each detail would double the time of a report. A note of an early version can lack its owner, but
+ * the name of a pod begins with that of its workload. No report judges a note that has no object. */
 static uint8_t bucket_of_note(const struct journal_entry *note)
 {
     static const char key[] = "\"" HISTORY_OWNER "\":\"";
-    const char *found = strstr(note->detail ?: "", key);
-    if (!found || !note->namespace)
-        return NO_OWNER;
-    const char *kind = found + strlen(key), *slash = kind + strcspn(kind, "/\"");
-    if (*slash != '/')
-        return NO_OWNER;
-    return bucket_of(note->namespace, slash + 1, strcspn(slash + 1, "\""));
+    if (!note->namespace || !note->name)
+        return NO_BUCKET;
+    const char *found = strstr(note->detail ?: "", key), *kind = found ? found + strlen(key) : "";
+    const char *slash = kind + strcspn(kind, "/\"");
+    if (*slash == '/')
+        return bucket_of(note->namespace, slash + 1, strcspn(slash + 1, "\""));
+    const char *dash = str_equal(note->object, "Pod") ? strrchr(note->name, '-') : NULL;
+    return bucket_of(note->namespace, note->name, dash ? (size_t)(dash - note->name) : strlen(note->name));
 }
 
 static bool take_seq(void *seq, const struct journal_entry *note)
@@ -103,11 +106,13 @@ int batches_begin(struct audit *audit, const struct audit_filter *range, struct 
     PRE(!audit->batches);
     struct batches *batches = audit->batches = xcalloc(1, sizeof *batches);
     batches->end = BUCKET_FIRST;
-    if (audit_filter_has_objects(range))
+    if (audit_filter_has_objects(range) || audit->shared)
         return 0;
+    /* Judging reads the notes beyond its window, and that lies beyond the range. */
+    const int64_t margin_us = 2 * NOTE_SEARCH_US;
     struct journal_entry_filter notes = {.kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE),
-                                         .since_us = range->since_us,
-                                         .until_us = range->until_us,
+                                         .since_us = MAX(range->since_us - margin_us, 0),
+                                         .until_us = range->until_us ? range->until_us + margin_us : 0,
                                          .is_brief = true};
     size_t entries = 0;
     int r = 0;
@@ -147,7 +152,7 @@ bool batch_is_selected(const struct audit *audit)
 
 static bool has_bucket(const struct batches *batches, uint8_t bucket)
 {
-    return bucket == NO_OWNER || (bucket >= batches->first && bucket < batches->end);
+    return bucket >= batches->first && bucket < batches->end;
 }
 
 bool batch_has_workload(const struct audit *audit, const char *namespace, const char *name)

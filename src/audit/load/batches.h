@@ -6,9 +6,9 @@
 
 #include "audit/audit.h"
 
-/* Divides the workloads of the selected cluster, if they have too many notes within this filter's namespace
- * and time range. No later reading may go beyond those. Call batches_next() until it is false, in any case.
- */
+/* Divides the workloads of the selected cluster, if the filter names no object, and they have too many notes
+ * in its namespace and around its time range. Each later reading must be for this filter. Call batches_next()
+ * until it is false, in any case. */
 int batches_begin(struct audit *audit, const struct audit_filter *range, struct error **err);
 /* Selects each batch in turn. False after the last one or an error, which selects all workloads again. */
 bool batches_next(struct audit *audit, int result);
@@ -17,8 +17,7 @@ bool batches_next(struct audit *audit, int result);
 bool batch_has_workload(const struct audit *audit, const char *namespace, const char *name);
 /* Whether only some workloads are selected. */
 bool batch_is_selected(const struct audit *audit);
-/* The selected batch's notes within the filter's time range, oldest first. A note without an owner is in
- * every batch. */
+/* The selected batch's notes within the filter's time range, oldest first. */
 int batch_read_notes(const struct audit *audit, const struct audit_journal *journal,
                      const struct journal_entry_filter *filter, journal_entry_each *each, void *context,
                      struct error **err);

@@ -167,12 +167,15 @@ static struct table events_table(const struct review *review)
 static void print_rows(const struct review *review, const struct table *table, struct out *out)
 {
     struct sheet *sheet = sheet_begin(out, &review->audit->look, table->sheet.columns, table->sheet.count);
+    struct sorted_rows rows = {.sheet = &table->sheet};
     if (table->sheet.columns == audit_phase_sheet.columns)
-        phases_print(&review->incidents, &review->scope, sheet);
+        phases_add_rows(&rows, &review->incidents, &review->scope);
     else if (table->sheet.columns == audit_component_sheet.columns)
-        components_print(&review->incidents, &review->scope, sheet);
+        components_add_rows(&rows, &review->incidents, &review->scope);
     else if (!table->fill)
-        members_print(&review->incidents.members, &review->scope, sheet);
+        members_add_rows(&rows, &review->incidents.members, &review->scope);
+    sorted_rows_print(&rows, sheet, review->scope.limit);
+    sorted_rows_done(&rows);
     for (size_t i = 0; table->fill && i < table->count; i++) {
         struct audit_row row = {0};
         if (table->fill(review, i, &row))

@@ -33,8 +33,8 @@ static const struct sheet_column columns[] = {
 };
 const struct audit_sheet audit_component_sheet = {columns, ARRAY_SIZE(columns)};
 
-static bool print_row(const struct incidents *incidents, const struct component_down *down,
-                      struct sheet *sheet)
+static void add_row(struct sorted_rows *rows, const struct incidents *incidents,
+                    const struct component_down *down)
 {
     const struct component_note *first = down->first;
     const struct component_cause *cause = &(down->troubled ?: first)->cause;
@@ -69,20 +69,14 @@ static bool print_row(const struct incidents *incidents, const struct component_
         operation.id ? audit_whole_cell(incidents->audit, operation.journal, operation.id, &id) : cell_null(),
         cell_text(incident),
         cell_text(audit_cluster_name(incidents->audit, incidents->audit->cluster))};
-    return sheet_row(sheet, cells);
+    sorted_rows_add(rows, (struct row_order){down->since_us, {first->owner_uid, ""}}, cells);
 }
 
-size_t components_print(const struct incidents *incidents, const struct audit_filter *filter,
-                        struct sheet *sheet)
+void components_add_rows(struct sorted_rows *rows, const struct incidents *incidents,
+                         const struct audit_filter *filter)
 {
     const struct components_noted *all = &incidents->notes.components;
-    size_t count = 0;
-    for (size_t i = 0; i < all->count; i++) {
-        if (!component_down_matches(&all->downs[i], filter))
-            continue;
-        count++;
-        if (!print_row(incidents, &all->downs[i], sheet) || (int64_t)count == filter->limit)
-            break;
-    }
-    return count;
+    for (size_t i = 0; i < all->count; i++)
+        if (component_down_matches(&all->downs[i], filter))
+            add_row(rows, incidents, &all->downs[i]);
 }

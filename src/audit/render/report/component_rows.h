@@ -4,10 +4,10 @@
 #pragma once
 
 #include "audit/judge/incidents.h"
-#include "audit/render/report/rows.h"
+#include "audit/render/report/sorted_rows.h"
 
 extern const struct audit_sheet audit_component_sheet;
 
-/* Prints the rows of the filter's objects that overlap its range, oldest first. Returns their number. */
-size_t components_print(const struct incidents *incidents, const struct audit_filter *filter,
-                        struct sheet *sheet);
+/* Those of the filter's objects that overlap its range. */
+void components_add_rows(struct sorted_rows *rows, const struct incidents *incidents,
+                         const struct audit_filter *filter);

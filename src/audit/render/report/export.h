@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `export members`, `export incidents`, `export events` and `export hooks`. The last two select by a point in
- * time, so that periodic exports count nothing twice. */
+ * The exports that are made from the notes. Those of events and hooks select by a point in time, so that
+ * periodic exports count nothing twice. */
 #pragma once
 
 #include "audit/judge/incidents.h"

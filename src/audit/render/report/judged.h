@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The judged history of one filter, read on first use. SQL fills several tables for the same filter, so if
- * one of them needs it, SQL sets audit->shared, and they all use that one. */
+ * The judged history of one filter, read on first use. A table reads it in batches of workloads. But if
+ * several tables of a query need it, SQL sets audit->shared, so that it is judged only once, as a whole. */
 #pragma once
 
 #include "audit/join/hooks.h"

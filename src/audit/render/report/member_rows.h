@@ -5,12 +5,13 @@
 
 #include "audit/join/members/members.h"
 #include "audit/load/member_notes.h"
-#include "audit/render/report/rows.h"
+#include "audit/render/report/sorted_rows.h"
 
 extern const struct audit_sheet audit_member_sheet;
 
-/* Prints the rows of the filter's objects that overlap its range, oldest first. Returns their number. */
-size_t members_print(const struct members *members, const struct audit_filter *filter, struct sheet *sheet);
+/* Those of the filter's objects that overlap its range. */
+void members_add_rows(struct sorted_rows *rows, const struct members *members,
+                      const struct audit_filter *filter);
 
 /* "db:2, exporter:1", and "data-db-0=pv-1 (1Gi)". The caller frees them. */
 char *state_images_text(const struct noted_state *state);

@@ -129,9 +129,10 @@ int tables_fill(struct audit *audit, sqlite3 *db, const struct audit_filter *fil
 {
     int r = sqlite3_exec(db, "BEGIN", NULL, NULL, NULL) == SQLITE_OK ? 0 : tables_fail(db, err);
     struct judged history = {0};
+    size_t readers = 0;
     for (size_t i = 0; i < audit_export_count; i++)
-        if (columns[i] && audit_exports[i].reads_incidents)
-            audit->shared = &history;
+        readers += columns[i] && audit_exports[i].reads_incidents;
+    audit->shared = readers > 1 ? &history : NULL;
     for (size_t i = 0; r == 0 && i < audit_export_count; i++)
         if (columns[i])
             r = fill_table(audit, db, &audit_exports[i], filter, columns[i], err);
