@@ -135,12 +135,8 @@ int notices_finish(struct audit *audit, const struct audit_filter *range, struct
     }
     SORT(notes->notices, notes->notice_count, by_time);
     int r = end_at_takeovers(audit, notes, err);
-    size_t kept = 0;
-    for (const struct noted_notice *notice = notes->notices; notice < end; notice++) {
-        bool is_repeat = kept > 0 && by_time(notice, &notes->notices[kept - 1]) == 0;
-        if (!is_repeat && record_overlaps(range, notice->at_us, notice->until_us))
-            notes->notices[kept++] = *notice;
-    }
-    notes->notice_count = kept;
+    KEEP_IF(notes->notices, notes->notice_count, notice,
+            record_overlaps(range, notice->at_us, notice->until_us));
+    DROP_REPEATS(notes->notices, notes->notice_count, by_time);
     return r;
 }

@@ -38,6 +38,13 @@ void operation_done(struct whole_operation *operation)
     *operation = (struct whole_operation){0};
 }
 
+int operations_compare(const void *a, const void *b)
+{
+    const struct whole_operation *left = a, *right = b;
+    return COMPARE(left->record.begun_us, right->record.begun_us)
+               ?: COMPARE(left->record.id, right->record.id);
+}
+
 const char *repair_left_down(const struct whole_operation *operation)
 {
     if (!operation_is_pod_repair(operation) || !str_equal(operation->record.outcome, "completed"))

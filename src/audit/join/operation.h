@@ -88,6 +88,8 @@ struct whole_operation {
 };
 
 void operation_done(struct whole_operation *operation);
+/* Orders two operations by their start. */
+int operations_compare(const void *a, const void *b);
 static inline bool operation_has_part(const struct whole_operation *operation, struct part_ref part)
 {
     for (size_t i = 0; i < operation->part_count; i++)

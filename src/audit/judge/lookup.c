@@ -43,9 +43,8 @@ static bool is_edge(const struct incidents *incidents, struct workload_time time
 }
 
 /* A time that only touches an incident is not a part of it, but a moment is. */
-static int compare_with_span(const void *key, const void *item)
+static int compare_with_span(const struct workload_time *time, const struct workload_time *span)
 {
-    const struct workload_time *time = key, *span = item;
     bool may_touch = time->since_us == time->until_us || span->since_us == span->until_us;
     int order = workload_compare(time, span);
     if (order == 0 && time->until_us + may_touch <= span->since_us)
@@ -55,13 +54,11 @@ static int compare_with_span(const void *key, const void *item)
 
 const struct workload_time *incidents_find(const struct incidents *incidents, struct workload_time time)
 {
-    if (incidents->span_count == 0 || !time.owner || !time.namespace)
+    if (!time.owner || !time.namespace)
         return NULL;
-    const struct workload_time *span =
-        bsearch(&time, incidents->spans, incidents->span_count, sizeof time, compare_with_span);
-    while (span && span > incidents->spans && compare_with_span(&time, span - 1) == 0)
-        span--;
-    return span;
+    const struct workload_time *spans = incidents->spans;
+    size_t i = COUNT_LEADING(spans, incidents->span_count, span, compare_with_span(&time, span) > 0);
+    return i < incidents->span_count && compare_with_span(&time, &spans[i]) == 0 ? &spans[i] : NULL;
 }
 
 /* A planned update can overlap an incident without being a part of it. A time that shares an edge with a bad
@@ -84,16 +81,9 @@ char *incident_id(const struct workload_time *span)
 size_t incidents_first_action_after(const struct incidents *incidents, struct workload_time time,
                                     int64_t at_us)
 {
-    size_t low = 0, high = incidents->action_count;
     time.since_us = at_us;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (workload_time_compare(&incidents->actions[middle].time, &time) <= 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return COUNT_LEADING(incidents->actions, incidents->action_count, action,
+                         workload_time_compare(&action->time, &time) <= 0);
 }
 
 /* An incident belongs to a workload, so a note that names none can be part of none. */

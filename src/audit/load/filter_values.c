@@ -49,70 +49,41 @@ static int refuse(const char *word, const char *what, const struct words *words,
     return error_set(err, ERROR_USAGE, "%s \"%s\": use one of %s", what, word, buf_text(&names));
 }
 
-static bool note_found(void *context, const struct journal_operation_record *operation)
+static bool take_operation(void *is_found, const struct journal_operation_record *operation)
 {
-    (void)operation;
-    bool *found = context;
-    *found = true;
+    *(bool *)is_found = operation != NULL;
     return false;
-}
-
-static int look_for(const struct audit *audit, const struct journal_operation_filter *filter, bool *ret,
-                    struct error **err)
-{
-    int r = 0;
-    for (size_t i = 0; r == 0 && !*ret && i < audit->count; i++)
-        r = journal_read_operations(audit->journals[i].reader, filter, note_found, ret, err);
-    return r;
-}
-
-static bool note_step(void *context, const struct journal_step_record *step)
-{
-    (void)step;
-    bool *found = context;
-    *found = true;
-    return false;
-}
-
-static int look_for_step(const struct audit *audit, const struct journal_step_filter *filter, bool *ret,
-                         struct error **err)
-{
-    int r = 0;
-    for (size_t i = 0; r == 0 && !*ret && i < audit->count; i++)
-        r = journal_read_steps(audit->journals[i].reader, filter, note_step, ret, err);
-    return r;
 }
 
 /* A word that this program does not know is let pass where a journal of a newer one has it. */
-static int check_kind(const struct audit *audit, const struct words *kinds, const char *kind,
-                      struct error **err)
+static int check_operation_word(const struct audit *audit, struct journal_operation_filter filter,
+                                const struct words *words, struct error **err)
 {
-    bool found = !kind || has_word(kinds, kind);
-    int r = found
-                ? 0
-                : look_for(audit, &(struct journal_operation_filter){.kind = kind, .limit = 1}, &found, err);
-    return r < 0 || found ? r : refuse(kind, "unknown operation kind", kinds, err);
+    const char *word = filter.kind ?: filter.outcome;
+    bool is_found = !word || has_word(words, word);
+    filter.limit = 1;
+    int r = 0;
+    for (size_t i = 0; r == 0 && !is_found && i < audit->count; i++)
+        r = journal_read_operations(audit->journals[i].reader, &filter, take_operation, &is_found, err);
+    if (r < 0 || is_found)
+        return r;
+    return refuse(word, filter.kind ? "unknown operation kind" : "unknown operation outcome", words, err);
 }
 
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err)
 {
-    return check_kind(audit, &(struct words){list_kinds, ARRAY_SIZE(list_kinds)}, kind, err);
+    const struct words kinds = {list_kinds, ARRAY_SIZE(list_kinds)};
+    return check_operation_word(audit, (struct journal_operation_filter){.kind = kind}, &kinds, err);
 }
 
 static int check_operations(const struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     const struct words kinds = {operation_kinds, ARRAY_SIZE(operation_kinds)};
     const struct words outcomes = {operation_outcomes, ARRAY_SIZE(operation_outcomes)};
-    int r = check_kind(audit, &kinds, filter->kind, err);
-    if (r < 0)
-        return r;
-    bool found = !filter->outcome || has_word(&outcomes, filter->outcome);
-    r = found ? 0
-              : look_for(audit, &(struct journal_operation_filter){.outcome = filter->outcome, .limit = 1},
-                         &found, err);
-    if (r == 0 && !found)
-        return refuse(filter->outcome, "unknown operation outcome", &outcomes, err);
-    return r;
+    int r = check_operation_word(audit, (struct journal_operation_filter){.kind = filter->kind}, &kinds, err);
+    return r < 0 ? r
+                 : check_operation_word(audit, (struct journal_operation_filter){.outcome = filter->outcome},
+                                        &outcomes, err);
 }
 
 static struct words step_outcomes(const char *items[static JOURNAL_KIND_COUNT + 1])
@@ -131,9 +102,11 @@ static int check_steps(const struct audit *audit, const struct audit_filter *fil
     const char *items[JOURNAL_KIND_COUNT + 1];
     const struct words outcomes = step_outcomes(items);
     bool found = !filter->kind || has_word(&kinds, filter->kind);
-    int r = found ? 0
-                  : look_for_step(audit, &(struct journal_step_filter){.action = filter->kind, .limit = 1},
-                                  &found, err);
+    const struct journal_entry_filter intent = {
+        .kinds = JOURNAL_KIND_BIT(JOURNAL_INTENT), .action = filter->kind, .limit = 1};
+    int r = 0;
+    for (size_t i = 0; r == 0 && !found && i < audit->count; i++)
+        r = journal_read_entries(audit->journals[i].reader, &intent, record_take_found, &found, err);
     if (r < 0)
         return r;
     if (!found)

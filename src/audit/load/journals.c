@@ -49,15 +49,9 @@ static int hash_at(const struct audit_journal *journal, int64_t seq, struct want
         ret->is_there = true;
         return 0;
     }
-    if (seq < journal->meta->pruned_seq)
-        return 0;
-    CLEANUP_ERROR struct error *own = NULL;
-    int r = journal_read_entry(journal->reader, seq, take_hash, ret, &own);
-    if (r == -ERROR_NOT_FOUND)
-        return 0;
-    if (r < 0 && err)
-        *err = STEAL(own);
-    return r;
+    const struct journal_entry_filter one = {.after_seq = seq - 1, .through_seq = seq};
+    return seq < journal->meta->pruned_seq ? 0
+                                           : journal_read_entries(journal->reader, &one, take_hash, ret, err);
 }
 
 static int agree_at(const struct audit_journal *a, const struct audit_journal *b, int64_t seq, bool *ret,
@@ -98,12 +92,6 @@ static int check_fork(const struct audit_journal *a, const struct audit_journal 
         a->meta->path, b->meta->path, a->meta->journal_id, differs);
 }
 
-static bool take_time(void *at_us, const struct journal_entry *entry)
-{
-    *(int64_t *)at_us = entry->at_us;
-    return false;
-}
-
 /* Retention has removed entries from the journal that its ignored backup still has. */
 static void say_only_in_backup(const struct audit *audit, const struct audit_journal *backup,
                                int64_t pruned_seq)
@@ -112,7 +100,7 @@ static void say_only_in_backup(const struct audit *audit, const struct audit_jou
     char times[ARRAY_SIZE(seqs)][40];
     for (size_t i = 0; i < ARRAY_SIZE(seqs); i++) {
         int64_t at_us = 0;
-        if (journal_read_entry(backup->reader, seqs[i], take_time, &at_us, NULL) < 0)
+        if (journal_read_entry(backup->reader, seqs[i], record_take_time, &at_us, NULL) < 0)
             return;
         sheet_format_time(&audit->look, at_us, times[i]);
     }

@@ -34,14 +34,7 @@ void belonging_free(struct belonging *belonging)
 {
     if (!belonging)
         return;
-    /* Without their table they are still a list. */
-    struct known *known = belonging->known;
-    HASH_CLEAR(hh, belonging->known);
-    while (known) {
-        struct known *next = known->hh.next;
-        free(known);
-        known = next;
-    }
+    FREE_TABLE(belonging->known, free);
     free(belonging);
 }
 
@@ -73,12 +66,10 @@ static int look_up(struct belonging *belonging, int64_t seq, const struct known 
         known = xcalloc(1, sizeof *known);
         known->seq = seq;
         struct look_up wanted = {.filter = belonging->filter, .known = known};
-        CLEANUP_ERROR struct error *own = NULL;
-        int r = journal_read_entry(belonging->journal->reader, seq, take, &wanted, &own);
-        if (r < 0 && r != -ERROR_NOT_FOUND) {
+        const struct journal_entry_filter one = {.after_seq = seq - 1, .through_seq = seq};
+        int r = journal_read_entries(belonging->journal->reader, &one, take, &wanted, err);
+        if (r < 0) {
             free(known);
-            if (err)
-                *err = STEAL(own);
             return r;
         }
         HASH_ADD(hh, belonging->known, seq, sizeof known->seq, known);
@@ -87,15 +78,12 @@ static int look_up(struct belonging *belonging, int64_t seq, const struct known 
     return 0;
 }
 
-int belonging_check(struct belonging *belonging, const struct journal_entry *entry, bool *ret,
-                    struct error **err)
+int belonging_check(struct belonging *belonging, const struct journal_entry *entry, struct error **err)
 {
     const struct audit_filter *filter = belonging->filter;
-    *ret = true;
-    if (!audit_filter_has_objects(filter) && !filter->namespace)
-        return 0;
-    if (entry->object && is_object(filter, entry))
-        return 0;
+    if ((!audit_filter_has_objects(filter) && !filter->namespace) ||
+        (entry->object && is_object(filter, entry)))
+        return 1;
     const int64_t names[] = {entry->operation, entry->step};
     bool in_namespace =
         entry->operation == 0 && entry->namespace && is_in_namespace(filter, entry->namespace);
@@ -105,9 +93,8 @@ int belonging_check(struct belonging *belonging, const struct journal_entry *ent
         if (r < 0)
             return r;
         if (known && known->is_object)
-            return 0;
+            return 1;
         in_namespace = in_namespace || (i == 0 && known && known->is_in_namespace);
     }
-    *ret = !audit_filter_has_objects(filter) && in_namespace;
-    return 0;
+    return !audit_filter_has_objects(filter) && in_namespace;
 }

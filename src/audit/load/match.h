@@ -12,7 +12,6 @@ struct belonging;
 /* filter and journal must outlive it. */
 struct belonging *belonging_make(const struct audit_journal *journal, const struct audit_filter *filter);
 void belonging_free(struct belonging *belonging);
-/* *ret: the entry is of the filter's object (its operation, or a step or wait that targets it) and namespace.
- */
-int belonging_check(struct belonging *belonging, const struct journal_entry *entry, bool *ret,
-                    struct error **err);
+/* Returns 1 if the entry is of the filter's object (its operation, or a step or wait that targets it) and
+ * namespace. */
+int belonging_check(struct belonging *belonging, const struct journal_entry *entry, struct error **err);

@@ -99,9 +99,7 @@ static int read_hour(const struct audit *audit, struct hour *hour, struct error 
         struct reading reading = {audit->notes, &hour->notes, &audit->journals[i]};
         r = journal_read_entries(reading.journal->reader, &filter, take_note, &reading, err);
     }
-    if (hour->notes.interval_count > 1)
-        qsort(hour->notes.intervals, hour->notes.interval_count, sizeof *hour->notes.intervals,
-              intervals_compare_objects);
+    SORT(hour->notes.intervals, hour->notes.interval_count, intervals_compare_objects);
     audit->notes->bytes += bytes_of(hour);
     return r;
 }
@@ -109,20 +107,12 @@ static int read_hour(const struct audit *audit, struct hour *hour, struct error 
 static void copy_matches(const struct notes *from, const struct interval *interval, int64_t since_us,
                          int64_t until_us, struct notes *to)
 {
-    if (from->interval_count == 0)
-        return;
-    const struct interval *note =
-        bsearch(interval, from->intervals, from->interval_count, sizeof *note, intervals_compare_objects);
-    if (!note)
-        return;
-    while (note > from->intervals && intervals_compare_objects(note - 1, interval) == 0)
-        note--;
-    for (; note < from->intervals + from->interval_count && intervals_compare_objects(note, interval) == 0;
-         note++) {
-        if (note->noted_us < since_us || note->noted_us >= until_us)
-            continue;
-        APPEND(to->intervals, to->interval_count, *note);
-    }
+    const struct interval *notes = from->intervals;
+    size_t i =
+        COUNT_LEADING(notes, from->interval_count, note, intervals_compare_objects(note, interval) < 0);
+    for (; i < from->interval_count && intervals_compare_objects(&notes[i], interval) == 0; i++)
+        if (notes[i].noted_us >= since_us && notes[i].noted_us < until_us)
+            APPEND(to->intervals, to->interval_count, notes[i]);
 }
 
 int note_cache_find(struct audit *audit, const struct interval *interval, int64_t since_us, int64_t until_us,

@@ -79,12 +79,6 @@ bool audit_filter_names(const struct audit_filter *filter, const char *kind, con
     return filter->object && journal_object_matches(filter->object, kind) && str_equal(filter->name, name);
 }
 
-static bool note_found(void *context, const struct journal_entry *entry)
-{
-    *(bool *)context = entry != NULL;
-    return false;
-}
-
 /* A mistyped kind must not look like an object without history. A chart can render any kind, so one that a
  * journal has is accepted. */
 int audit_check_objects(const struct audit *audit, const struct audit_filter *filter, struct error **err)
@@ -94,7 +88,7 @@ int audit_check_objects(const struct audit *audit, const struct audit_filter *fi
         struct journal_entry_filter any = {.object = one.object, .name = one.name, .limit = 1};
         bool is_known = !one.object || known_kind(one.object);
         for (size_t j = 0; !is_known && j < audit->count; j++) {
-            int r = journal_read_entries(audit->journals[j].reader, &any, note_found, &is_known, err);
+            int r = journal_read_entries(audit->journals[j].reader, &any, record_take_found, &is_known, err);
             if (r < 0)
                 return r;
         }

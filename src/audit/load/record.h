@@ -13,10 +13,13 @@ struct record {
     const struct audit_journal *journal;
     int64_t seq;   /* of the entry, the begin entry, the intent */
     int64_t at_us; /* of the same */
-    const struct journal_entry *entry;
-    const struct journal_operation_record *operation;
-    const struct journal_step_record *step;
-    const struct journal_wait_record *wait;
+    union {
+        const void *row;
+        const struct journal_entry *entry;
+        const struct journal_operation_record *operation;
+        const struct journal_step_record *step;
+        const struct journal_wait_record *wait;
+    };
 };
 
 /* True to go on. */
@@ -27,6 +30,10 @@ struct journal_operation_record *record_copy_operation(const struct journal_oper
 struct journal_step_record *record_copy_step(const struct journal_step_record *step);
 struct journal_wait_record *record_copy_wait(const struct journal_wait_record *wait);
 struct journal_run_record *record_copy_run(const struct journal_run_record *run);
+
+/* For journal_read_entries(): each takes the first entry. The context is an int64_t, or a bool. */
+bool record_take_time(void *at_us, const struct journal_entry *entry);
+bool record_take_found(void *is_found, const struct journal_entry *entry);
 
 /* How it ended; of one that is open whether it has failed already. Static, or the operation's. */
 const char *audit_outcome_text(const struct journal_operation_record *operation);

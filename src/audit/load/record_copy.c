@@ -4,87 +4,72 @@
  * allocation. */
 #include "audit/load/record.h"
 
-/* Where the next string of a copy goes; text NULL: only the room is summed up. */
+/* Where the strings of a copy go. If `at` is NULL, only the room is summed up. */
 struct packer {
     char *at;
     size_t room;
 };
 
-static void pack(struct packer *packer, const char **slot, const char *text)
+static const void *pack_bytes(struct packer *packer, const void *bytes, size_t size)
 {
-    if (!text)
-        return;
-    size_t length = strlen(text) + 1;
-    packer->room += length;
-    if (packer->at) {
-        *slot = memcpy(packer->at, text, length);
-        packer->at += length;
-    }
+    packer->room += size;
+    return packer->at ? memcpy(packer->at + packer->room - size, bytes, size) : bytes;
 }
 
-static void pack_bytes(struct packer *packer, const uint8_t **slot, const uint8_t *bytes)
+static void pack(struct packer *packer, const char **text)
 {
-    if (!bytes)
-        return;
-    packer->room += SHA256_SIZE;
-    if (packer->at) {
-        *slot = memcpy(packer->at, bytes, SHA256_SIZE);
-        packer->at += SHA256_SIZE;
-    }
+    if (*text)
+        *text = pack_bytes(packer, *text, strlen(*text) + 1);
 }
 
-static void pack_entry(struct packer *packer, struct journal_entry *copy, const struct journal_entry *entry)
+static void pack_entry(struct packer *packer, struct journal_entry *row)
 {
-    pack(packer, &copy->action, entry->action);
-    pack(packer, &copy->object, entry->object);
-    pack(packer, &copy->namespace, entry->namespace);
-    pack(packer, &copy->name, entry->name);
-    pack(packer, &copy->uid, entry->uid);
-    pack(packer, &copy->version, entry->version);
-    pack(packer, &copy->audit_id, entry->audit_id);
-    pack(packer, &copy->reason, entry->reason);
-    pack(packer, &copy->detail, entry->detail);
-    pack_bytes(packer, &copy->digest, entry->digest);
-    pack_bytes(packer, &copy->hash, entry->hash);
+    pack(packer, &row->action);
+    pack(packer, &row->object);
+    pack(packer, &row->namespace);
+    pack(packer, &row->name);
+    pack(packer, &row->uid);
+    pack(packer, &row->version);
+    pack(packer, &row->audit_id);
+    pack(packer, &row->reason);
+    pack(packer, &row->detail);
+    row->digest = row->digest ? pack_bytes(packer, row->digest, SHA256_SIZE) : NULL;
+    row->hash = row->hash ? pack_bytes(packer, row->hash, SHA256_SIZE) : NULL;
 }
 
-static void pack_operation(struct packer *packer, struct journal_operation_record *copy,
-                           const struct journal_operation_record *operation)
+static void pack_operation(struct packer *packer, struct journal_operation_record *row)
 {
-    pack(packer, &copy->kind, operation->kind);
-    pack(packer, &copy->object, operation->object);
-    pack(packer, &copy->namespace, operation->namespace);
-    pack(packer, &copy->name, operation->name);
-    pack(packer, &copy->come_from, operation->come_from);
-    pack(packer, &copy->go_to, operation->go_to);
-    pack(packer, &copy->outcome, operation->outcome);
+    pack(packer, &row->kind);
+    pack(packer, &row->object);
+    pack(packer, &row->namespace);
+    pack(packer, &row->name);
+    pack(packer, &row->come_from);
+    pack(packer, &row->go_to);
+    pack(packer, &row->outcome);
 }
 
-static void pack_step(struct packer *packer, struct journal_step_record *copy,
-                      const struct journal_step_record *step)
+static void pack_step(struct packer *packer, struct journal_step_record *row)
 {
-    pack_entry(packer, &copy->intent, &step->intent);
-    if (step->has_outcome)
-        pack_entry(packer, &copy->outcome, &step->outcome);
-    pack(packer, &copy->key, step->key);
+    pack_entry(packer, &row->intent);
+    if (row->has_outcome)
+        pack_entry(packer, &row->outcome);
+    pack(packer, &row->key);
 }
 
-static void pack_wait(struct packer *packer, struct journal_wait_record *copy,
-                      const struct journal_wait_record *wait)
+static void pack_wait(struct packer *packer, struct journal_wait_record *row)
 {
-    pack_entry(packer, &copy->begin, &wait->begin);
-    if (wait->has_end)
-        pack_entry(packer, &copy->end, &wait->end);
-    pack(packer, &copy->outcome, wait->outcome);
+    pack_entry(packer, &row->begin);
+    if (row->has_end)
+        pack_entry(packer, &row->end);
+    pack(packer, &row->outcome);
 }
 
-static void pack_run(struct packer *packer, struct journal_run_record *copy,
-                     const struct journal_run_record *run)
+static void pack_run(struct packer *packer, struct journal_run_record *row)
 {
-    pack(packer, &copy->nonce, run->nonce);
-    pack(packer, &copy->identity, run->identity);
-    pack(packer, &copy->version, run->version);
-    pack(packer, &copy->stop_reason, run->stop_reason);
+    pack(packer, &row->nonce);
+    pack(packer, &row->identity);
+    pack(packer, &row->version);
+    pack(packer, &row->stop_reason);
 }
 
 #define DEFINE_COPY(type, name)                                                                              \
@@ -92,11 +77,11 @@ static void pack_run(struct packer *packer, struct journal_run_record *copy,
     {                                                                                                        \
         struct type scratch = *original;                                                                     \
         struct packer measure = {0};                                                                         \
-        pack_##name(&measure, &scratch, original);                                                           \
+        pack_##name(&measure, &scratch);                                                                     \
         struct type *copy = xmalloc(sizeof *copy + measure.room);                                            \
         *copy = *original;                                                                                   \
         struct packer packer = {.at = (char *)(copy + 1)};                                                   \
-        pack_##name(&packer, copy, original);                                                                \
+        pack_##name(&packer, copy);                                                                          \
         POST(packer.room == measure.room);                                                                   \
         return copy;                                                                                         \
     }

@@ -7,15 +7,9 @@
 
 enum { PAGE_ROWS = 1000 };
 
-/* A deep copy of one row. */
-struct held {
-    int64_t seq;
-    int64_t at_us;
-    void *copy;
-};
-
+/* Their rows are deep copies. */
 struct held_list {
-    struct held *items;
+    struct record *items;
     size_t count;
 };
 
@@ -23,7 +17,6 @@ struct held_list {
 struct query {
     enum record_kind kind;
     const struct audit_filter *filter;
-
     unsigned entry_kinds;
     bool newest_first;
     bool walks_object;         /* by the operations of an object, else straight by seq */
@@ -39,42 +32,32 @@ struct flow {
     bool stopped;
     int64_t last_seq; /* of the row handed on last */
     struct belonging *belonging;
-    struct error *err; /* of a look-up inside a callback */
+    int result; /* of a look-up inside a callback */
+    struct error **err;
 };
 
-static struct record record_of(enum record_kind kind, const struct audit_journal *journal,
-                               const struct held *held)
+static struct record record_of(const struct flow *flow, int64_t seq, int64_t at_us, const void *row)
 {
-    struct record record = {.kind = kind, .journal = journal, .seq = held->seq, .at_us = held->at_us};
-    if (kind == RECORD_ENTRY)
-        record.entry = held->copy;
-    else if (kind == RECORD_OPERATION)
-        record.operation = held->copy;
-    else if (kind == RECORD_WAIT)
-        record.wait = held->copy;
-    else
-        record.step = held->copy;
-    return record;
+    return (struct record){flow->query->kind, flow->journal, seq, at_us, {row}};
 }
 
-static void hold(struct held_list *list, const struct record *record)
+static void hold(struct held_list *list, struct record record)
 {
-    void *copy = NULL;
-    if (record->kind == RECORD_ENTRY)
-        copy = record_copy_entry(record->entry);
-    else if (record->kind == RECORD_OPERATION)
-        copy = record_copy_operation(record->operation);
-    else if (record->kind == RECORD_WAIT)
-        copy = record_copy_wait(record->wait);
+    if (record.kind == RECORD_ENTRY)
+        record.entry = record_copy_entry(record.entry);
+    else if (record.kind == RECORD_OPERATION)
+        record.operation = record_copy_operation(record.operation);
+    else if (record.kind == RECORD_WAIT)
+        record.wait = record_copy_wait(record.wait);
     else
-        copy = record_copy_step(record->step);
-    APPEND(list->items, list->count, (struct held){.seq = record->seq, .at_us = record->at_us, .copy = copy});
+        record.step = record_copy_step(record.step);
+    APPEND(list->items, list->count, record);
 }
 
 static void forget(struct held_list *list)
 {
     for (size_t i = 0; i < list->count; i++)
-        free(list->items[i].copy);
+        free((void *)list->items[i].row);
     free(list->items);
     *list = (struct held_list){0};
 }
@@ -117,16 +100,6 @@ static bool fits_wait(const struct audit_filter *filter, const struct journal_wa
            fits_text(filter->namespace, wait->begin.namespace) && is_in_time(filter, wait->begin.at_us);
 }
 
-/* The record points to `wait`. */
-static struct record wait_record(const struct flow *flow, const struct journal_wait_record *wait)
-{
-    return (struct record){.kind = RECORD_WAIT,
-                           .journal = flow->journal,
-                           .seq = wait->begin.seq,
-                           .at_us = wait->begin.at_us,
-                           .wait = wait};
-}
-
 static bool names_object(const struct audit_filter *filter, const struct journal_entry *entry)
 {
     return journal_object_matches(filter->object, entry->object) && str_equal(filter->name, entry->name) &&
@@ -135,10 +108,10 @@ static bool names_object(const struct audit_filter *filter, const struct journal
 
 /* --- one journal, straight -------------------------------------------------------------------------- */
 
-static bool pass(struct flow *flow, const struct record *record)
+static bool pass(struct flow *flow, struct record record)
 {
-    flow->last_seq = record->seq;
-    if (!flow->each(flow->context, record))
+    flow->last_seq = record.seq;
+    if (!flow->each(flow->context, &record))
         flow->stopped = true;
     return !flow->stopped;
 }
@@ -147,44 +120,30 @@ static bool pass_entry(void *context, const struct journal_entry *entry)
 {
     struct flow *flow = context;
     flow->last_seq = entry->seq;
-    bool belongs = true;
-    if (flow->belonging && belonging_check(flow->belonging, entry, &belongs, &flow->err) < 0)
-        return false;
-    if (!belongs)
-        return true;
-    struct record record = {.kind = RECORD_ENTRY, .journal = flow->journal, .entry = entry};
-    record.seq = entry->seq;
-    record.at_us = entry->at_us;
-    return pass(flow, &record);
+    int belongs = flow->belonging ? belonging_check(flow->belonging, entry, flow->err) : 1;
+    flow->result = MIN(belongs, 0);
+    return belongs > 0 ? pass(flow, record_of(flow, entry->seq, entry->at_us, entry)) : belongs == 0;
 }
 
-static bool pass_operation(void *context, const struct journal_operation_record *operation)
+static bool pass_operation(void *flow, const struct journal_operation_record *operation)
 {
-    struct flow *flow = context;
-    struct record record = {.kind = RECORD_OPERATION, .journal = flow->journal, .operation = operation};
-    record.seq = operation->id;
-    record.at_us = operation->begun_us;
-    return pass(flow, &record);
+    return pass(flow, record_of(flow, operation->id, operation->begun_us, operation));
 }
 
 static bool pass_step(void *context, const struct journal_step_record *step)
 {
     struct flow *flow = context;
     flow->last_seq = step->intent.seq;
-    if (!fits_step(flow->query->filter, step))
-        return true;
-    struct record record = {.kind = RECORD_STEP, .journal = flow->journal, .step = step};
-    record.seq = step->intent.seq;
-    record.at_us = step->intent.at_us;
-    return pass(flow, &record);
+    return !fits_step(flow->query->filter, step) ||
+           pass(flow, record_of(flow, step->intent.seq, step->intent.at_us, step));
 }
 
 static bool pass_wait(void *context, const struct journal_wait_record *wait)
 {
     struct flow *flow = context;
-    struct record record = wait_record(flow, wait);
-    flow->last_seq = record.seq;
-    return !fits_wait(flow->query->filter, wait) || pass(flow, &record);
+    flow->last_seq = wait->begin.seq;
+    return !fits_wait(flow->query->filter, wait) ||
+           pass(flow, record_of(flow, wait->begin.seq, wait->begin.at_us, wait));
 }
 
 static int read_entries(struct flow *flow, int64_t after_seq, int64_t limit, struct error **err)
@@ -197,13 +156,9 @@ static int read_entries(struct flow *flow, int64_t after_seq, int64_t limit, str
                                           .until_us = wanted->until_us,
                                           .kinds = flow->query->entry_kinds,
                                           .limit = limit};
+    flow->err = err;
     int r = journal_read_entries(flow->journal->reader, &filter, pass_entry, flow, err);
-    if (r < 0 || !flow->err)
-        return r;
-    r = -(int)flow->err->code;
-    if (err)
-        *err = STEAL(flow->err);
-    return r;
+    return r < 0 ? r : flow->result;
 }
 
 /* At most limit rows (0: all) of one journal behind after_seq; operations have no such place to begin. */
@@ -263,25 +218,6 @@ static bool note_entry(void *context, const struct journal_entry *entry)
     return true;
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    int64_t left = *(const int64_t *)a;
-    int64_t right = *(const int64_t *)b;
-    return (left > right) - (left < right);
-}
-
-static void sort_ids(struct id_list *list)
-{
-    if (list->count == 0)
-        return;
-    qsort(list->ids, list->count, sizeof *list->ids, compare_ids);
-    size_t kept = 1;
-    for (size_t i = 1; i < list->count; i++)
-        if (list->ids[i] != list->ids[kept - 1])
-            list->ids[kept++] = list->ids[i];
-    list->count = kept;
-}
-
 /* An object has operations of its own (a NeoSet), is the target of other objects' steps and waits (a Pod), or
  * both (a release's StatefulSet that was resized). */
 static int find_own_operations(const struct flow *flow, int64_t limit, struct id_list *ret,
@@ -326,7 +262,8 @@ static int find_operations_on_target(const struct flow *flow, struct id_list *re
     int r = journal_read_entries(flow->journal->reader, &target, note_entry, ret, err);
     if (r == 0)
         r = find_operations_with_notes(flow, ret, err);
-    sort_ids(ret);
+    SORT(ret->ids, ret->count, compare_int64);
+    DROP_REPEATS(ret->ids, ret->count, compare_int64);
     return r;
 }
 
@@ -341,7 +278,7 @@ struct gather {
 
 static bool has_id(const struct id_list *list, int64_t id)
 {
-    return list->count > 0 && bsearch(&id, list->ids, list->count, sizeof id, compare_ids) != NULL;
+    return list->count > 0 && bsearch(&id, list->ids, list->count, sizeof id, compare_int64) != NULL;
 }
 
 static bool gather_entry(void *context, const struct journal_entry *entry)
@@ -354,10 +291,8 @@ static bool gather_entry(void *context, const struct journal_entry *entry)
     bool belongs = gather->is_own || names || (entry->step != 0 && has_id(&gather->steps, entry->step));
     bool fits =
         query->entry_kinds == JOURNAL_KIND_ALL || (query->entry_kinds & JOURNAL_KIND_BIT(entry->kind)) != 0;
-    if (!belongs || !fits || !is_in_time(query->filter, entry->at_us))
-        return true;
-    struct record record = {.kind = RECORD_ENTRY, .entry = entry, .seq = entry->seq, .at_us = entry->at_us};
-    hold(gather->list, &record);
+    if (belongs && fits && is_in_time(query->filter, entry->at_us))
+        hold(gather->list, record_of(gather->flow, entry->seq, entry->at_us, entry));
     return true;
 }
 
@@ -365,11 +300,8 @@ static bool gather_step(void *context, const struct journal_step_record *step)
 {
     struct gather *gather = context;
     const struct audit_filter *filter = gather->flow->query->filter;
-    if ((!gather->is_own && !names_object(filter, &step->intent)) || !fits_step(filter, step))
-        return true;
-    struct record record = {
-        .kind = RECORD_STEP, .step = step, .seq = step->intent.seq, .at_us = step->intent.at_us};
-    hold(gather->list, &record);
+    if ((gather->is_own || names_object(filter, &step->intent)) && fits_step(filter, step))
+        hold(gather->list, record_of(gather->flow, step->intent.seq, step->intent.at_us, step));
     return true;
 }
 
@@ -377,9 +309,8 @@ static bool gather_wait(void *context, const struct journal_wait_record *wait)
 {
     struct gather *gather = context;
     const struct audit_filter *filter = gather->flow->query->filter;
-    struct record record = wait_record(gather->flow, wait);
     if ((gather->is_own || names_object(filter, &wait->begin)) && fits_wait(filter, wait))
-        hold(gather->list, &record);
+        hold(gather->list, record_of(gather->flow, wait->begin.seq, wait->begin.at_us, wait));
     return true;
 }
 
@@ -391,12 +322,8 @@ static bool gather_operation(void *context, const struct journal_operation_recor
     gather->is_own =
         !query->filter->object || (journal_object_matches(query->filter->object, operation->object) &&
                                    str_equal(operation->name, query->filter->name));
-    if (gather->is_skipped || query->kind != RECORD_OPERATION || !fits_operation(query->filter, operation))
-        return true;
-    struct record record = {.kind = RECORD_OPERATION, .operation = operation};
-    record.seq = operation->id;
-    record.at_us = operation->begun_us;
-    hold(gather->list, &record);
+    if (!gather->is_skipped && query->kind == RECORD_OPERATION && fits_operation(query->filter, operation))
+        hold(gather->list, record_of(gather->flow, operation->id, operation->begun_us, operation));
     return true;
 }
 
@@ -424,9 +351,7 @@ static int gather_one(struct gather *gather, int64_t id, struct error **err)
 
 static int compare_held(const void *a, const void *b)
 {
-    int64_t left = ((const struct held *)a)->seq;
-    int64_t right = ((const struct held *)b)->seq;
-    return (left > right) - (left < right);
+    return COMPARE(((const struct record *)a)->seq, ((const struct record *)b)->seq);
 }
 
 /* Hands on the rows below seq, in order, and forgets them. Operations overlap: the rows of one may lie
@@ -438,10 +363,9 @@ static void release_below(struct flow *flow, struct held_list *list, int64_t seq
     qsort(list->items, list->count, sizeof *list->items, compare_held);
     size_t done = 0;
     for (; done < list->count && list->items[done].seq < seq; done++) {
-        struct record record = record_of(flow->query->kind, flow->journal, &list->items[done]);
         if (!flow->stopped)
-            pass(flow, &record);
-        free(list->items[done].copy);
+            pass(flow, list->items[done]);
+        free((void *)list->items[done].row);
     }
     memmove(list->items, list->items + done, (list->count - done) * sizeof *list->items);
     list->count -= done;
@@ -498,7 +422,7 @@ struct source {
 
 static bool keep(void *context, const struct record *record)
 {
-    hold(context, record);
+    hold(context, *record);
     return true;
 }
 
@@ -521,7 +445,7 @@ static int fill(struct source *source, struct error **err)
     return r;
 }
 
-static const struct held *next_of(const struct source *source)
+static const struct record *next_of(const struct source *source)
 {
     return &source->page.items[source->next];
 }
@@ -567,8 +491,7 @@ static int read_merged(struct audit *audit, const struct query *query, record_ea
         struct source *source = r == 0 ? choose(sources, audit->count, width, query->newest_first) : NULL;
         if (!source)
             break;
-        struct record record =
-            record_of(query->kind, source->flow.journal, &source->page.items[source->next++]);
+        struct record record = source->page.items[source->next++];
         int64_t *last = &passed[record.journal - audit->journals];
         if (*last != record.seq && !each(context, &record))
             break;
@@ -639,7 +562,6 @@ int records_read(struct audit *audit, enum record_kind kind, const struct audit_
     PRE(!newest_first || kind == RECORD_OPERATION);
     struct query query = {.kind = kind,
                           .filter = filter,
-
                           .newest_first = newest_first,
                           .walks_object = audit_filter_has_objects(filter) || filter->operation_kind};
     if (kind == RECORD_ENTRY && filter->outcome)

@@ -18,8 +18,8 @@ struct pending {
 
 struct run_nonce {
     int64_t run;
-    char *nonce;
     UT_hash_handle hh;
+    char nonce[];
 };
 
 struct assembly {
@@ -38,23 +38,12 @@ struct assembly {
 static bool keep_nonce(void *context, const struct journal_run_record *run)
 {
     struct assembly *assembly = context;
-    struct run_nonce *item = xcalloc(1, sizeof *item);
+    const char *nonce = run->nonce ?: "?";
+    struct run_nonce *item = xcalloc(1, sizeof *item + strlen(nonce) + 1);
     item->run = run->run;
-    item->nonce = xstrdup(run->nonce ? run->nonce : "?");
+    memcpy(item->nonce, nonce, strlen(nonce) + 1);
     HASH_ADD(hh, assembly->nonces, run, sizeof item->run, item);
     return true;
-}
-
-static void forget_nonces(struct assembly *assembly)
-{
-    struct run_nonce *item = assembly->nonces;
-    HASH_CLEAR(hh, assembly->nonces);
-    while (item) {
-        struct run_nonce *next = item->hh.next;
-        free(item->nonce);
-        free(item);
-        item = next;
-    }
 }
 
 static char *key_of(const struct assembly *assembly, const struct journal_entry *intent)
@@ -78,9 +67,7 @@ static bool take_intent(void *context, const struct journal_entry *entry)
 
 static int compare(const void *a, const void *b)
 {
-    int64_t left = ((const struct pending *)a)->seq;
-    int64_t right = ((const struct pending *)b)->seq;
-    return (left > right) - (left < right);
+    return COMPARE(((const struct pending *)a)->seq, ((const struct pending *)b)->seq);
 }
 
 static bool take_answer(void *context, const struct journal_entry *entry)
@@ -178,6 +165,6 @@ int steps_read(const struct audit_journal *journal, int64_t after_seq, int64_t s
         if (is_last)
             break;
     }
-    forget_nonces(assembly);
+    FREE_TABLE(assembly->nonces, free);
     return r;
 }

@@ -81,7 +81,6 @@ enum sheet_tone event_severity_tone(enum event_severity severity);
 struct event {
     enum event_type type;
     enum event_severity severity;
-    bool is_trouble;        /* it makes its operation troubled */
     bool awaits_scale_down; /* a deleted PVC whose own operation has no actor */
     int64_t at_us;
     int64_t until_us; /* of a state that lasted, so that a report on a later time shows it; else 0 */

@@ -65,7 +65,6 @@ static void describe(struct event *event, const struct fault *fault)
     event->until_us = MAX(event->until_us, fault->until_us);
     event->kind = fault->object;
     event->name = fault->name;
-    event->is_trouble = !fault->is_expected && fault->kind != FAULT_CRASH && fault->kind != FAULT_CONTINUED;
     event_set_problem(event, fault_is_error(fault) ? EVENT_ERROR : EVENT_WARNING, fault->label);
     if (fault->is_expected)
         event->severity = EVENT_INFO;

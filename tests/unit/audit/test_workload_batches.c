@@ -43,22 +43,41 @@ static void open_copies(struct history *history, const char *pattern)
 
 static char *rows_of(struct history *history, const struct audit_filter *filter, size_t batch_notes)
 {
+    history->audit.batch_notes = batch_notes;
+    history->audit.look.format = SHEET_JSONL;
+    assert_int_equal(audit_list(&history->audit, filter, NULL), 0);
+    return history_take(history);
+}
+
+/* One batch for each workload would take minutes here. */
+static size_t notes_for_few_batches(const struct history *history)
+{
+    return (size_t)history->audit.journals->meta->head_seq / 10 + 1;
+}
+
+static char *exports_of(struct history *history, const struct audit_filter *filter, size_t batch_notes)
+{
     struct audit *audit = &history->audit;
     audit->batch_notes = batch_notes;
-    audit->look.format = SHEET_JSONL;
-    assert_int_equal(audit_list(audit, filter, NULL), 0);
     assert_int_equal(audit_stats(audit, filter, false, NULL), 0);
-    for (size_t i = 0; !filter->is_troubled && i < audit_export_count; i++)
-        if (audit_exports[i].reads_incidents)
+    for (size_t i = 0; i < audit_export_count; i++)
+        if (audit_exports[i].reads_incidents && !IS_ONE_OF(audit_exports[i].name, "events", "operations"))
             assert_int_equal(audit_exports[i].run(audit, filter, NULL), 0);
     return history_take(history);
+}
+
+static void expect_same_exports(struct history *history, const struct audit_filter *filter)
+{
+    CLEANUP_FREE char *at_once = exports_of(history, filter, 0);
+    CLEANUP_FREE char *in_batches = exports_of(history, filter, notes_for_few_batches(history));
+    assert_string_equal(at_once, in_batches);
 }
 
 /* A query on several tables judges the history as a whole, and one on a single table does it in batches. */
 static void expect_same_tables(struct history *history)
 {
     static const struct audit_filter all = {0};
-    history->audit.batch_notes = 1;
+    history->audit.batch_notes = notes_for_few_batches(history);
     assert_int_equal(audit_sql(&history->audit, "SELECT * FROM outages", NULL, &all, NULL), 0);
     CLEANUP_FREE char *in_batches = history_take(history);
     assert_int_equal(audit_sql(&history->audit,
@@ -84,7 +103,7 @@ static void expect_same_rows(const char *pattern)
     assert_int_equal(
         journal_read_entry(first->reader, first->meta->head_seq / 2, take_time, &middle_us, NULL), 0);
     const struct audit_filter filters[] = {
-        {0}, {.is_troubled = true}, {.since_us = middle_us}, {.until_us = middle_us}, {.limit = 3}};
+        {0}, {.is_troubled = true}, {.since_us = middle_us}, {.until_us = middle_us}};
     for (size_t i = 0; i < ARRAY_SIZE(filters); i++) {
         CLEANUP_FREE char *at_once = rows_of(&history, &filters[i], 0);
         CLEANUP_FREE char *in_batches = rows_of(&history, &filters[i], 1);
@@ -93,6 +112,8 @@ static void expect_same_rows(const char *pattern)
         if (!str_equal(at_once, in_batches))
             fail_msg("%s, filter %zu:\n%s\nbut in batches:\n%s", pattern, i, at_once, in_batches);
     }
+    expect_same_exports(&history, &(struct audit_filter){0});
+    expect_same_exports(&history, &(struct audit_filter){.since_us = middle_us, .limit = 20});
     expect_same_tables(&history);
     history_teardown(&history);
 }

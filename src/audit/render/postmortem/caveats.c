@@ -83,11 +83,9 @@ static void say_downtime(struct review *review, bool is_of_recorder)
 /* Other operations, such as a release's repair, have no details in any version. */
 static bool is_old(const struct whole_operation *operation)
 {
-    static const char *const kinds[] = {"install", "upgrade", "apply", "hooks", "resize"};
     bool has_details =
         str_equal(operation->record.object, "NeoSet") && !str_equal(operation->record.kind, "cleanup");
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        has_details |= str_equal(operation->record.kind, kinds[i]);
+    has_details |= IS_ONE_OF(operation->record.kind, "install", "upgrade", "apply", "hooks", "resize");
     return has_details && !operation->is_recorded;
 }
 

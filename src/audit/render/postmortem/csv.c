@@ -3,6 +3,7 @@
  * A postmortem's tables as CSV files, with every row. Those that `export` also has use its columns. */
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/sections.h"
+#include "audit/render/report/columns.h"
 #include "audit/render/report/component_rows.h"
 #include "audit/render/report/export.h"
 #include "audit/render/report/member_rows.h"
@@ -15,36 +16,31 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define COLUMN(text, kind)                                                                                   \
-    {                                                                                                        \
-        .name = (text), .type = (kind), .where = IN_DATA                                                     \
-    }
-
 static const struct sheet_column error_columns[] = {
-    COLUMN("at", SHEET_TIME),        COLUMN("object", SHEET_TEXT), COLUMN("name", SHEET_TEXT),
-    COLUMN("severity", SHEET_TEXT),  COLUMN("error", SHEET_TEXT),  COLUMN("detail", SHEET_TEXT),
-    COLUMN("namespace", SHEET_TEXT),
+    DATA("at", SHEET_TIME),        DATA("object", SHEET_TEXT), DATA("name", SHEET_TEXT),
+    DATA("severity", SHEET_TEXT),  DATA("error", SHEET_TEXT),  DATA("detail", SHEET_TEXT),
+    DATA("namespace", SHEET_TEXT),
 };
 static const struct sheet_column downtime_columns[] = {
-    COLUMN("owner", SHEET_TEXT),
-    COLUMN("namespace", SHEET_TEXT),
-    COLUMN("none_ready_s", SHEET_DURATION),
-    COLUMN("below_desired_s", SHEET_DURATION),
-    COLUMN("bound", SHEET_TEXT),
-    COLUMN("outages", SHEET_NUMBER),
-    COLUMN("reasons", SHEET_TEXT),
-    COLUMN("no_primary_s", SHEET_DURATION),
-    COLUMN("no_primary_bound", SHEET_TEXT),
-    COLUMN("failovers", SHEET_NUMBER),
-    COLUMN("starting_s", SHEET_DURATION),
-    COLUMN("at_zero_s", SHEET_DURATION),
+    DATA("owner", SHEET_TEXT),
+    DATA("namespace", SHEET_TEXT),
+    DATA("none_ready_s", SHEET_DURATION),
+    DATA("below_desired_s", SHEET_DURATION),
+    DATA("bound", SHEET_TEXT),
+    DATA("outages", SHEET_NUMBER),
+    DATA("reasons", SHEET_TEXT),
+    DATA("no_primary_s", SHEET_DURATION),
+    DATA("no_primary_bound", SHEET_TEXT),
+    DATA("failovers", SHEET_NUMBER),
+    DATA("starting_s", SHEET_DURATION),
+    DATA("at_zero_s", SHEET_DURATION),
 };
 static const struct sheet_column restart_columns[] = {
-    COLUMN("last_entry", SHEET_TIME), COLUMN("leader", SHEET_TEXT),      COLUMN("end", SHEET_TEXT),
-    COLUMN("resumed", SHEET_TIME),    COLUMN("next_leader", SHEET_TEXT), COLUMN("duration_s", SHEET_DURATION),
-    COLUMN("bound", SHEET_TEXT),
+    DATA("last_entry", SHEET_TIME), DATA("leader", SHEET_TEXT),      DATA("end", SHEET_TEXT),
+    DATA("resumed", SHEET_TIME),    DATA("next_leader", SHEET_TEXT), DATA("duration_s", SHEET_DURATION),
+    DATA("bound", SHEET_TEXT),
 };
-static const struct sheet_column gap_columns[] = {COLUMN("gap", SHEET_TEXT)};
+static const struct sheet_column gap_columns[] = {DATA("gap", SHEET_TEXT)};
 
 /* Each fills the row for item i, and returns false if the item is not in this table. */
 static bool operation_row(const struct review *review, size_t i, struct audit_row *row)

@@ -5,13 +5,6 @@
 
 #include "audit/judge/trouble.h"
 
-int review_compare_operations(const void *a, const void *b)
-{
-    const struct whole_operation *left = a, *right = b;
-    int order = COMPARE(left->record.begun_us, right->record.begun_us);
-    return order ? order : COMPARE(left->record.id, right->record.id);
-}
-
 enum severity {
     SEVERITY_EDIT,
     SEVERITY_SECONDARY, /* it accompanies the operation that a reader asks about */
@@ -49,7 +42,7 @@ static int compare_severity(const struct whole_operation *a, const struct whole_
     int order = COMPARE(severity_class(a), severity_class(b));
     if (order == 0)
         order = COMPARE(a->outage_us, b->outage_us);
-    return order ? order : review_compare_operations(a, b);
+    return order ? order : operations_compare(a, b);
 }
 
 size_t review_rank(const struct review *review, const struct whole_operation *operation)

@@ -125,9 +125,6 @@ static inline int64_t review_end_us(const struct review *review, const struct wh
                record->ended_us ? record->ended_us : audit_known_until_us(review->audit, last));
 }
 
-/* Orders two operations by their start. */
-int review_compare_operations(const void *a, const void *b);
-
 /* The operation that has this part, or NULL. */
 const struct whole_operation *review_find_operation(const struct review *review, struct part_ref part);
 /* The undo that took a rollout back before any other rollout of its object began, or NULL. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What rows.c and note_rows.c share to declare columns and fill cells. */
+ * What the tables share to declare columns and fill cells. */
 #pragma once
 
 #include "audit/load/values.h"

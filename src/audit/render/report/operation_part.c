@@ -18,6 +18,14 @@ static bool keep_entry(void *context, const struct journal_entry *entry)
     return true;
 }
 
+static bool keep_step(void *context, const struct journal_step_record *step)
+{
+    struct story *story = context;
+    APPEND(story->parts, story->part_count,
+           (struct story_part){.seq = step->intent.seq, .step = record_copy_step(step)});
+    return true;
+}
+
 static bool keep_wait(void *context, const struct journal_wait_record *wait)
 {
     struct story *story = context;
@@ -41,9 +49,7 @@ static bool keep_run(void *context, const struct journal_run_record *run)
 
 static int compare_parts(const void *a, const void *b)
 {
-    int64_t left = ((const struct story_part *)a)->seq;
-    int64_t right = ((const struct story_part *)b)->seq;
-    return (left > right) - (left < right);
+    return COMPARE(((const struct story_part *)a)->seq, ((const struct story_part *)b)->seq);
 }
 
 static int read_rows(struct story *story, int64_t operation, struct error **err)
@@ -61,6 +67,9 @@ static int read_rows(struct story *story, int64_t operation, struct error **err)
     if (r == 0 && story->entry_count == 0)
         return error_set(err, ERROR_NOT_FOUND, "the entries of operation %lld were removed by retention",
                          (long long)operation);
+    struct journal_step_filter steps = {.operation = operation};
+    if (r == 0)
+        r = journal_read_steps(reader, &steps, keep_step, story, err);
     struct journal_wait_filter waits = {.operation = operation};
     if (r == 0)
         r = journal_read_waits(reader, &waits, keep_wait, story, err);
@@ -75,55 +84,6 @@ static struct story_part *find_part(const struct story *story, int64_t seq)
     if (story->part_count == 0)
         return NULL;
     return bsearch(&wanted, story->parts, story->part_count, sizeof wanted, compare_parts);
-}
-
-/* --- steps ---------------------------------------------------------------------------------------------- */
-
-static void add_step(struct story *story, const struct journal_entry *intent)
-{
-    const struct journal_run_record *run = story_run(story, intent->run);
-    struct journal_step_record *step = xcalloc(1, sizeof *step);
-    char *key = journal_step_key(run ? run->nonce : NULL, intent->seq, intent->detail);
-    *step = (struct journal_step_record){
-        .intent = *intent, .key = key, .attempts = 1, .last_at_us = intent->at_us};
-    APPEND(story->parts, story->part_count,
-           (struct story_part){.seq = intent->seq, .step = step, .key = key});
-}
-
-static void add_to_step(const struct story *story, const struct journal_entry *entry)
-{
-    struct story_part *part = find_part(story, entry->step);
-    struct journal_step_record *step = part ? part->step : NULL;
-    if (!step)
-        return;
-    step->last_at_us = entry->at_us;
-    if (entry->kind == JOURNAL_UNKNOWN) {
-        step->attempts++;
-    } else if (journal_kind_is_outcome(entry->kind)) {
-        step->has_outcome = true;
-        step->outcome = *entry;
-        step->attempts = MAX(entry->attempt, step->attempts);
-    }
-}
-
-/* The entries say all of it: no need to ask the journal for each step. */
-static void make_steps(struct story *story)
-{
-    const struct journal_meta *meta = story->journal->meta;
-    for (size_t i = 0; i < story->entry_count; i++)
-        if (story->entries[i]->kind == JOURNAL_INTENT)
-            add_step(story, story->entries[i]);
-    if (story->part_count > 1)
-        qsort(story->parts, story->part_count, sizeof *story->parts, compare_parts);
-    for (size_t i = 0; i < story->entry_count; i++)
-        if (story->entries[i]->step != 0 && story->entries[i]->kind != JOURNAL_INTENT)
-            add_to_step(story, story->entries[i]);
-    for (size_t i = 0; i < story->part_count; i++) {
-        struct journal_step_record *step = story->parts[i].step;
-        if (step)
-            step->in_flight = !step->has_outcome && step->attempts == 1 && meta->lives &&
-                              step->intent.run == meta->newest_run;
-    }
 }
 
 static void order_runs(struct story *story)
@@ -244,7 +204,7 @@ int story_read(struct audit *audit, const struct audit_journal *journal, int64_t
     if (r < 0)
         return r;
     order_runs(ret);
-    make_steps(ret);
+    SORT(ret->parts, ret->part_count, compare_parts);
     link_entries(ret);
     place_runs(ret);
     place_parts(ret);
@@ -265,7 +225,6 @@ void story_done(struct story *story)
     free(story->run_base_us);
     for (size_t i = 0; i < story->part_count; i++) {
         free(story->parts[i].step);
-        free(story->parts[i].key);
         free(story->parts[i].wait);
     }
     free(story->parts);
@@ -279,14 +238,6 @@ int64_t story_position_us(const struct story *story, const struct journal_entry 
         if (story->runs[i]->run == entry->run)
             return story->run_base_us[i] + entry->mono_us;
     return entry->at_us;
-}
-
-const struct journal_run_record *story_run(const struct story *story, int64_t run)
-{
-    for (size_t i = 0; i < story->run_count; i++)
-        if (story->runs[i]->run == run)
-            return story->runs[i];
-    return NULL;
 }
 
 const char *story_part_outcome(const struct story_part *part)

@@ -19,7 +19,6 @@ struct story_part {
     int64_t end_us;   /* of an open one: the end of the story */
     bool is_open;
     bool is_handed_over; /* a wait that was open when the next leader took over */
-    char *key;           /* of the step */
     size_t first_entry;  /* its entries: from here by story.next_entry */
 };
 
@@ -46,8 +45,6 @@ int story_read(struct audit *audit, const struct audit_journal *journal, int64_t
 void story_done(struct story *story);
 /* Wall time, corrected by the boot clock; never before an earlier run's entries. */
 int64_t story_position_us(const struct story *story, const struct journal_entry *entry);
-/* The run that wrote an entry, or NULL when retention removed its start. */
-const struct journal_run_record *story_run(const struct story *story, int64_t run);
 /* "applied", "done", "in doubt" ... */
 const char *story_part_outcome(const struct story_part *part);
 /* The same for people: a delete whose object is gone as intended has not failed. */

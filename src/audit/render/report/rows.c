@@ -54,17 +54,9 @@ void audit_row_done(struct audit_row *row)
 
 enum sheet_tone audit_tone_of(const char *outcome)
 {
-    static const char *const good[] = {"completed", "applied", "done", "lives", "stopped", "recovered"};
-    static const char *const bad[] = {"failed", "rejected", "expired", "died", "in_doubt"};
-    if (!outcome)
-        return TONE_WARN;
-    for (size_t i = 0; i < ARRAY_SIZE(good); i++)
-        if (str_equal(outcome, good[i]))
-            return TONE_GOOD;
-    for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        if (str_equal(outcome, bad[i]))
-            return TONE_BAD;
-    return TONE_WARN;
+    if (IS_ONE_OF(outcome, "completed", "applied", "done", "lives", "stopped", "recovered"))
+        return TONE_GOOD;
+    return IS_ONE_OF(outcome, "failed", "rejected", "expired", "died", "in_doubt") ? TONE_BAD : TONE_WARN;
 }
 
 /* "NeoSet/mysql", made for tables only. */
@@ -96,63 +88,34 @@ static struct sheet_cell cell_with_tone(struct sheet_cell cell, enum sheet_tone 
 
 /* --- entries ---------------------------------------------------------------------------------------- */
 
-enum {
-    ENTRY_SEQ,
-    ENTRY_AT,
-    ENTRY_KIND,
-    ENTRY_RUN,
-    ENTRY_EPOCH,
-    ENTRY_MONO,
-    ENTRY_OPERATION,
-    ENTRY_STEP,
-    ENTRY_ATTEMPT,
-    ENTRY_ACTION,
-    ENTRY_OBJECT,
-    ENTRY_NAMESPACE,
-    ENTRY_NAME,
-    ENTRY_UID,
-    ENTRY_VERSION,
-    ENTRY_HTTP,
-    ENTRY_AUDIT_ID,
-    ENTRY_REASON,
-    ENTRY_DETAIL,
-    ENTRY_DIGEST,
-    ENTRY_HASH,
-    ENTRY_FORM,
-    ENTRY_JOURNAL,
-    ENTRY_WHOLE,
-    ENTRY_WHAT,
-    ENTRY_COLUMNS
+static const struct sheet_column entry_columns[] = {
+    COLUMN("seq", "SEQ", SHEET_ID, IN_ALL, 1, 1),
+    COLUMN("at", "AT", SHEET_TIME, IN_ALL, 2, 2),
+    COLUMN("kind", "KIND", SHEET_TEXT, IN_ALL, 3, 3),
+    COLUMN("run", "RUN", SHEET_ID, IN_WIDE | IN_DATA, 4, 0),
+    COLUMN("epoch", "EPOCH", SHEET_NUMBER, IN_WIDE | IN_DATA, 5, 0),
+    DATA("mono_us", SHEET_NUMBER),
+    COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 6, 0),
+    COLUMN("step", "STEP", SHEET_ID, IN_ALL, 7, 4),
+    COLUMN("attempt", "ATTEMPT", SHEET_NUMBER, IN_WIDE | IN_DATA, 8, 0),
+    COLUMN("action", "ACTION", SHEET_TEXT, IN_ALL, 9, 4),
+    DATA("object", SHEET_TEXT),
+    COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL | IF_VARIED, 10, 5),
+    DATA("name", SHEET_TEXT),
+    COLUMN("uid", "UID", SHEET_TEXT, IN_WIDE | IN_DATA, 12, 0),
+    COLUMN("version", "VERSION", SHEET_TEXT, IN_WIDE | IN_DATA, 13, 0),
+    COLUMN("http", "HTTP", SHEET_NUMBER, IN_ALL, 14, 0),
+    COLUMN("audit_id", "AUDIT-ID", SHEET_TEXT, IN_WIDE | IN_DATA, 15, 0),
+    COLUMN("reason", "REASON", SHEET_TEXT, IN_ALL, 16, 0),
+    COLUMN("detail", "DETAIL", SHEET_DETAIL, IN_WIDE | IN_DATA, 17, 0),
+    DATA("digest", SHEET_BYTES),
+    DATA("hash", SHEET_BYTES),
+    DATA("form", SHEET_NUMBER),
+    DATA("journal", SHEET_TEXT),
+    DATA("whole_operation", SHEET_ID),
+    COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 11, 6),
 };
-
-static const struct sheet_column entry_columns[ENTRY_COLUMNS] = {
-    [ENTRY_SEQ] = COLUMN("seq", "SEQ", SHEET_ID, IN_ALL, 1, 1),
-    [ENTRY_AT] = COLUMN("at", "AT", SHEET_TIME, IN_ALL, 2, 2),
-    [ENTRY_KIND] = COLUMN("kind", "KIND", SHEET_TEXT, IN_ALL, 3, 3),
-    [ENTRY_RUN] = COLUMN("run", "RUN", SHEET_ID, IN_WIDE | IN_DATA, 4, 0),
-    [ENTRY_EPOCH] = COLUMN("epoch", "EPOCH", SHEET_NUMBER, IN_WIDE | IN_DATA, 5, 0),
-    [ENTRY_MONO] = DATA("mono_us", SHEET_NUMBER),
-    [ENTRY_OPERATION] = COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 6, 0),
-    [ENTRY_STEP] = COLUMN("step", "STEP", SHEET_ID, IN_ALL, 7, 4),
-    [ENTRY_ATTEMPT] = COLUMN("attempt", "ATTEMPT", SHEET_NUMBER, IN_WIDE | IN_DATA, 8, 0),
-    [ENTRY_ACTION] = COLUMN("action", "ACTION", SHEET_TEXT, IN_ALL, 9, 4),
-    [ENTRY_OBJECT] = DATA("object", SHEET_TEXT),
-    [ENTRY_NAMESPACE] = COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL | IF_VARIED, 10, 5),
-    [ENTRY_NAME] = DATA("name", SHEET_TEXT),
-    [ENTRY_UID] = COLUMN("uid", "UID", SHEET_TEXT, IN_WIDE | IN_DATA, 12, 0),
-    [ENTRY_VERSION] = COLUMN("version", "VERSION", SHEET_TEXT, IN_WIDE | IN_DATA, 13, 0),
-    [ENTRY_HTTP] = COLUMN("http", "HTTP", SHEET_NUMBER, IN_ALL, 14, 0),
-    [ENTRY_AUDIT_ID] = COLUMN("audit_id", "AUDIT-ID", SHEET_TEXT, IN_WIDE | IN_DATA, 15, 0),
-    [ENTRY_REASON] = COLUMN("reason", "REASON", SHEET_TEXT, IN_ALL, 16, 0),
-    [ENTRY_DETAIL] = COLUMN("detail", "DETAIL", SHEET_DETAIL, IN_WIDE | IN_DATA, 17, 0),
-    [ENTRY_DIGEST] = DATA("digest", SHEET_BYTES),
-    [ENTRY_HASH] = DATA("hash", SHEET_BYTES),
-    [ENTRY_FORM] = DATA("form", SHEET_NUMBER),
-    [ENTRY_JOURNAL] = DATA("journal", SHEET_TEXT),
-    [ENTRY_WHOLE] = DATA("whole_operation", SHEET_ID),
-    [ENTRY_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 11, 6),
-};
-const struct audit_sheet audit_entry_sheet = {entry_columns, ENTRY_COLUMNS};
+const struct audit_sheet audit_entry_sheet = {entry_columns, ARRAY_SIZE(entry_columns)};
 
 static enum sheet_tone tone_of_kind(enum journal_kind kind)
 {
@@ -167,32 +130,33 @@ static enum sheet_tone tone_of_kind(enum journal_kind kind)
 void audit_row_of_entry(const struct audit *audit, const struct audit_journal *journal,
                         const struct journal_entry *entry, struct audit_row *row)
 {
-    struct sheet_cell *cells = row->cells;
-    cells[ENTRY_SEQ] = audit_id_cell(audit, journal, entry->seq, &row->ids[0]);
-    cells[ENTRY_AT] = cell_number(entry->at_us);
-    cells[ENTRY_KIND] = cell_with_tone(cell_text(journal_kind_text(entry->kind)), tone_of_kind(entry->kind));
-    cells[ENTRY_RUN] = audit_id_cell(audit, journal, entry->run, &row->ids[1]);
-    cells[ENTRY_EPOCH] = cell_number(entry->epoch);
-    cells[ENTRY_MONO] = cell_number(entry->mono_us);
-    cells[ENTRY_OPERATION] = audit_id_cell(audit, journal, entry->operation, &row->ids[2]);
-    cells[ENTRY_STEP] = audit_id_cell(audit, journal, entry->step, &row->ids[3]);
-    cells[ENTRY_ATTEMPT] = cell_number_or_null(entry->attempt);
-    cells[ENTRY_ACTION] = cell_text(entry->action);
-    cells[ENTRY_OBJECT] = cell_text(entry->object);
-    cells[ENTRY_NAMESPACE] = cell_text(entry->namespace);
-    cells[ENTRY_NAME] = cell_text(entry->name);
-    cells[ENTRY_UID] = cell_text(entry->uid);
-    cells[ENTRY_VERSION] = cell_text(entry->version);
-    cells[ENTRY_HTTP] = cell_number_or_null(entry->http);
-    cells[ENTRY_AUDIT_ID] = cell_text(entry->audit_id);
-    cells[ENTRY_REASON] = cell_text(entry->reason);
-    cells[ENTRY_DETAIL] = cell_text(entry->detail);
-    cells[ENTRY_DIGEST] = cell_bytes(entry->digest, SHA256_SIZE);
-    cells[ENTRY_HASH] = cell_bytes(entry->hash, SHA256_SIZE);
-    cells[ENTRY_FORM] = cell_number(entry->form);
-    cells[ENTRY_JOURNAL] = journal_cell(journal);
-    cells[ENTRY_WHOLE] = whole_cell(audit, journal, entry, row);
-    cells[ENTRY_WHAT] = object_cell(audit, row, entry->object, entry->name);
+    const struct sheet_cell cells[ARRAY_SIZE(entry_columns)] = {
+        audit_id_cell(audit, journal, entry->seq, &row->ids[0]),
+        cell_number(entry->at_us),
+        cell_with_tone(cell_text(journal_kind_text(entry->kind)), tone_of_kind(entry->kind)),
+        audit_id_cell(audit, journal, entry->run, &row->ids[1]),
+        cell_number(entry->epoch),
+        cell_number(entry->mono_us),
+        audit_id_cell(audit, journal, entry->operation, &row->ids[2]),
+        audit_id_cell(audit, journal, entry->step, &row->ids[3]),
+        cell_number_or_null(entry->attempt),
+        cell_text(entry->action),
+        cell_text(entry->object),
+        cell_text(entry->namespace),
+        cell_text(entry->name),
+        cell_text(entry->uid),
+        cell_text(entry->version),
+        cell_number_or_null(entry->http),
+        cell_text(entry->audit_id),
+        cell_text(entry->reason),
+        cell_text(entry->detail),
+        cell_bytes(entry->digest, SHA256_SIZE),
+        cell_bytes(entry->hash, SHA256_SIZE),
+        cell_number(entry->form),
+        journal_cell(journal),
+        whole_cell(audit, journal, entry, row),
+        object_cell(audit, row, entry->object, entry->name)};
+    memcpy(row->cells, cells, sizeof cells);
 }
 
 /* --- operations ------------------------------------------------------------------------------------- */
@@ -491,7 +455,7 @@ struct audit_sheet audit_open_step_sheet(struct sheet_column memory[static AUDIT
     return (struct audit_sheet){memory, STEP_COLUMNS};
 }
 
-const char *audit_step_state(const struct journal_step_record *step)
+static const char *step_state(const struct journal_step_record *step)
 {
     if (step->has_outcome)
         return "closed";
@@ -504,7 +468,7 @@ void audit_row_of_step(const struct audit *audit, const struct audit_journal *jo
     const struct journal_entry *intent = &step->intent;
     const struct journal_entry *outcome = step->has_outcome ? &step->outcome : NULL;
     struct sheet_cell *cells = row->cells;
-    const char *state = audit_step_state(step);
+    const char *state = step_state(step);
     cells[STEP_ID] = audit_id_cell(audit, journal, intent->seq, &row->ids[0]);
     cells[STEP_KEY] = cell_text(step->key);
     cells[STEP_STATE] = cell_with_tone(cell_text(state), outcome ? TONE_NONE : audit_tone_of(state));
@@ -535,45 +499,25 @@ void audit_row_of_step(const struct audit *audit, const struct audit_journal *jo
 
 /* --- waits ------------------------------------------------------------------------------------------ */
 
-enum {
-    WAIT_ID,
-    WAIT_OPERATION,
-    WAIT_FOR,
-    WAIT_OBJECT,
-    WAIT_NAMESPACE,
-    WAIT_NAME,
-    WAIT_BEGUN,
-    WAIT_ENDED,
-    WAIT_DURATION,
-    WAIT_OUTCOME,
-    WAIT_BUDGET,
-    WAIT_SPENT,
-    WAIT_HELD,
-    WAIT_REASON,
-    WAIT_JOURNAL,
-    WAIT_WHOLE,
-    WAIT_COLUMNS
+static const struct sheet_column wait_columns[] = {
+    SHOWN("wait", "WAIT", SHEET_ID),
+    SHOWN("operation", "OPERATION", SHEET_ID),
+    COLUMN("for", "FOR", SHEET_TEXT, IN_ALL, 0, 4),
+    SHOWN("object", "KIND", SHEET_TEXT),
+    COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL | IF_VARIED, 0, 7),
+    COLUMN("name", "NAME", SHEET_TEXT, IN_ALL, 0, 8),
+    COLUMN("begun", "BEGUN", SHEET_TIME, IN_ALL, 0, 1),
+    DATA("ended", SHEET_TIME),
+    COLUMN("duration_s", "WAITED", SHEET_DURATION, IN_ALL, 0, 5),
+    COLUMN("outcome", "OUTCOME", SHEET_TEXT, IN_ALL, 0, 6),
+    SHOWN("budget_s", "LIMIT", SHEET_DURATION),
+    DATA("spent_s", SHEET_DURATION),
+    DATA("held", SHEET_BOOL),
+    SHOWN("reason", "REASON", SHEET_TEXT),
+    DATA("journal", SHEET_TEXT),
+    DATA("whole_operation", SHEET_ID),
 };
-
-static const struct sheet_column wait_columns[WAIT_COLUMNS] = {
-    [WAIT_ID] = SHOWN("wait", "WAIT", SHEET_ID),
-    [WAIT_OPERATION] = SHOWN("operation", "OPERATION", SHEET_ID),
-    [WAIT_FOR] = COLUMN("for", "FOR", SHEET_TEXT, IN_ALL, 0, 4),
-    [WAIT_OBJECT] = SHOWN("object", "KIND", SHEET_TEXT),
-    [WAIT_NAMESPACE] = COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL | IF_VARIED, 0, 7),
-    [WAIT_NAME] = COLUMN("name", "NAME", SHEET_TEXT, IN_ALL, 0, 8),
-    [WAIT_BEGUN] = COLUMN("begun", "BEGUN", SHEET_TIME, IN_ALL, 0, 1),
-    [WAIT_ENDED] = DATA("ended", SHEET_TIME),
-    [WAIT_DURATION] = COLUMN("duration_s", "WAITED", SHEET_DURATION, IN_ALL, 0, 5),
-    [WAIT_OUTCOME] = COLUMN("outcome", "OUTCOME", SHEET_TEXT, IN_ALL, 0, 6),
-    [WAIT_BUDGET] = SHOWN("budget_s", "LIMIT", SHEET_DURATION),
-    [WAIT_SPENT] = DATA("spent_s", SHEET_DURATION),
-    [WAIT_HELD] = DATA("held", SHEET_BOOL),
-    [WAIT_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
-    [WAIT_JOURNAL] = DATA("journal", SHEET_TEXT),
-    [WAIT_WHOLE] = DATA("whole_operation", SHEET_ID),
-};
-const struct audit_sheet audit_wait_sheet = {wait_columns, WAIT_COLUMNS};
+const struct audit_sheet audit_wait_sheet = {wait_columns, ARRAY_SIZE(wait_columns)};
 
 int64_t audit_wait_spent_us(const struct audit *audit, const struct audit_journal *journal,
                             const struct journal_wait_record *wait)
@@ -587,62 +531,45 @@ void audit_row_of_wait(const struct audit *audit, const struct audit_journal *jo
                        const struct journal_wait_record *wait, struct audit_row *row)
 {
     const struct journal_entry *begin = &wait->begin;
-    struct sheet_cell *cells = row->cells;
-    cells[WAIT_ID] = audit_id_cell(audit, journal, begin->seq, &row->ids[0]);
-    cells[WAIT_OPERATION] = audit_id_cell(audit, journal, begin->operation, &row->ids[1]);
-    cells[WAIT_FOR] = cell_text(begin->action);
-    cells[WAIT_OBJECT] = cell_text(begin->object);
-    cells[WAIT_NAMESPACE] = cell_text(begin->namespace);
-    cells[WAIT_NAME] = cell_text(begin->name);
-    cells[WAIT_BEGUN] = cell_number(begin->at_us);
-    cells[WAIT_ENDED] = cell_number_or_null(wait->has_end ? wait->end.at_us : 0);
-    cells[WAIT_DURATION] = wait->has_end ? cell_number(wait->end.at_us - begin->at_us) : cell_null();
-    cells[WAIT_OUTCOME] = cell_text(wait->outcome);
-    cells[WAIT_BUDGET] = cell_number(wait->budget_us);
-    cells[WAIT_SPENT] = cell_number(audit_wait_spent_us(audit, journal, wait));
-    cells[WAIT_HELD] = cell_number(wait->held);
-    cells[WAIT_REASON] = cell_text(begin->reason);
-    cells[WAIT_JOURNAL] = journal_cell(journal);
-    cells[WAIT_WHOLE] = whole_cell(audit, journal, begin, row);
+    const struct sheet_cell cells[ARRAY_SIZE(wait_columns)] = {
+        audit_id_cell(audit, journal, begin->seq, &row->ids[0]),
+        audit_id_cell(audit, journal, begin->operation, &row->ids[1]),
+        cell_text(begin->action),
+        cell_text(begin->object),
+        cell_text(begin->namespace),
+        cell_text(begin->name),
+        cell_number(begin->at_us),
+        cell_number_or_null(wait->has_end ? wait->end.at_us : 0),
+        wait->has_end ? cell_number(wait->end.at_us - begin->at_us) : cell_null(),
+        cell_text(wait->outcome),
+        cell_number(wait->budget_us),
+        cell_number(audit_wait_spent_us(audit, journal, wait)),
+        cell_number(wait->held),
+        cell_text(begin->reason),
+        journal_cell(journal),
+        whole_cell(audit, journal, begin, row)};
+    memcpy(row->cells, cells, sizeof cells);
 }
 
 /* --- runs ------------------------------------------------------------------------------------------- */
 
-enum {
-    RUN_ID,
-    RUN_BEGUN,
-    RUN_LAST,
-    RUN_DURATION,
-    RUN_END,
-    RUN_STOP_REASON,
-    RUN_IDENTITY,
-    RUN_VERSION,
-    RUN_PID,
-    RUN_NONCE,
-    RUN_EPOCH,
-    RUN_LAST_SEQ,
-    RUN_OPEN_STEPS,
-    RUN_JOURNAL,
-    RUN_COLUMNS
+static const struct sheet_column run_columns[] = {
+    COLUMN("run", "RUN", SHEET_ID, IN_ALL, 1, 1),
+    COLUMN("begun", "BEGUN", SHEET_TIME, IN_ALL, 2, 2),
+    COLUMN("last", "LAST ENTRY", SHEET_TIME, IN_ALL, 3, 0),
+    COLUMN("duration_s", "LASTED", SHEET_DURATION, IN_ALL, 4, 3),
+    COLUMN("end", "END", SHEET_TEXT, IN_ALL, 5, 4),
+    COLUMN("stop_reason", "WHY", SHEET_TEXT, IN_ALL, 6, 0),
+    COLUMN("identity", "WHO", SHEET_TEXT, IN_ALL, 7, 5),
+    COLUMN("version", "VERSION", SHEET_TEXT, IN_ALL, 8, 6),
+    COLUMN("pid", "PID", SHEET_NUMBER, IN_WIDE | IN_DATA, 9, 0),
+    COLUMN("nonce", "NONCE", SHEET_TEXT, IN_WIDE | IN_DATA, 10, 0),
+    COLUMN("epoch", "EPOCH", SHEET_NUMBER, IN_ALL, 11, 0),
+    COLUMN("last_seq", "LAST SEQ", SHEET_NUMBER, IN_WIDE | IN_DATA, 12, 0),
+    COLUMN("open_steps", "OPEN STEPS", SHEET_NUMBER, IN_ALL, 13, 0),
+    COLUMN("journal", "JOURNAL", SHEET_TEXT, IN_WIDE | IN_DATA, 14, 0),
 };
-
-static const struct sheet_column run_columns[RUN_COLUMNS] = {
-    [RUN_ID] = COLUMN("run", "RUN", SHEET_ID, IN_ALL, 1, 1),
-    [RUN_BEGUN] = COLUMN("begun", "BEGUN", SHEET_TIME, IN_ALL, 2, 2),
-    [RUN_LAST] = COLUMN("last", "LAST ENTRY", SHEET_TIME, IN_ALL, 3, 0),
-    [RUN_DURATION] = COLUMN("duration_s", "LASTED", SHEET_DURATION, IN_ALL, 4, 3),
-    [RUN_END] = COLUMN("end", "END", SHEET_TEXT, IN_ALL, 5, 4),
-    [RUN_STOP_REASON] = COLUMN("stop_reason", "WHY", SHEET_TEXT, IN_ALL, 6, 0),
-    [RUN_IDENTITY] = COLUMN("identity", "WHO", SHEET_TEXT, IN_ALL, 7, 5),
-    [RUN_VERSION] = COLUMN("version", "VERSION", SHEET_TEXT, IN_ALL, 8, 6),
-    [RUN_PID] = COLUMN("pid", "PID", SHEET_NUMBER, IN_WIDE | IN_DATA, 9, 0),
-    [RUN_NONCE] = COLUMN("nonce", "NONCE", SHEET_TEXT, IN_WIDE | IN_DATA, 10, 0),
-    [RUN_EPOCH] = COLUMN("epoch", "EPOCH", SHEET_NUMBER, IN_ALL, 11, 0),
-    [RUN_LAST_SEQ] = COLUMN("last_seq", "LAST SEQ", SHEET_NUMBER, IN_WIDE | IN_DATA, 12, 0),
-    [RUN_OPEN_STEPS] = COLUMN("open_steps", "OPEN STEPS", SHEET_NUMBER, IN_ALL, 13, 0),
-    [RUN_JOURNAL] = COLUMN("journal", "JOURNAL", SHEET_TEXT, IN_WIDE | IN_DATA, 14, 0),
-};
-const struct audit_sheet audit_run_sheet = {run_columns, RUN_COLUMNS};
+const struct audit_sheet audit_run_sheet = {run_columns, ARRAY_SIZE(run_columns)};
 
 void audit_row_of_run(const struct audit *audit, const struct audit_journal *journal,
                       const struct journal_run_record *run, struct audit_row *row)
@@ -651,19 +578,20 @@ void audit_row_of_run(const struct audit *audit, const struct audit_journal *jou
                                        [JOURNAL_RUN_STOPPED] = "stopped",
                                        [JOURNAL_RUN_DIED] = "died",
                                        [JOURNAL_RUN_UNKNOWN] = "died"}; /* scripts know only these three */
-    struct sheet_cell *cells = row->cells;
-    cells[RUN_ID] = audit_id_cell(audit, journal, run->run, &row->ids[0]);
-    cells[RUN_BEGUN] = cell_number(run->begun_us);
-    cells[RUN_LAST] = cell_number(run->last_us);
-    cells[RUN_DURATION] = cell_number(run->last_us - run->begun_us);
-    cells[RUN_END] = cell_with_tone(cell_text(ends[run->end]), audit_tone_of(ends[run->end]));
-    cells[RUN_STOP_REASON] = cell_text(run->stop_reason);
-    cells[RUN_IDENTITY] = cell_text(run->identity);
-    cells[RUN_VERSION] = cell_text(run->version);
-    cells[RUN_PID] = cell_number_or_null(run->pid);
-    cells[RUN_NONCE] = cell_text(run->nonce);
-    cells[RUN_EPOCH] = cell_number(run->epoch);
-    cells[RUN_LAST_SEQ] = cell_number(run->last_seq);
-    cells[RUN_OPEN_STEPS] = cell_number(run->open_steps);
-    cells[RUN_JOURNAL] = journal_cell(journal);
+    const struct sheet_cell cells[ARRAY_SIZE(run_columns)] = {
+        audit_id_cell(audit, journal, run->run, &row->ids[0]),
+        cell_number(run->begun_us),
+        cell_number(run->last_us),
+        cell_number(run->last_us - run->begun_us),
+        cell_with_tone(cell_text(ends[run->end]), audit_tone_of(ends[run->end])),
+        cell_text(run->stop_reason),
+        cell_text(run->identity),
+        cell_text(run->version),
+        cell_number_or_null(run->pid),
+        cell_text(run->nonce),
+        cell_number(run->epoch),
+        cell_number(run->last_seq),
+        cell_number(run->open_steps),
+        journal_cell(journal)};
+    memcpy(row->cells, cells, sizeof cells);
 }

@@ -76,5 +76,3 @@ bool audit_is_filtered(const struct audit_filter *filter);
 
 /* "completed", "applied" are good, "failed", "rejected" bad, "open", "overtaken" ... in between. */
 enum sheet_tone audit_tone_of(const char *outcome);
-/* "in_flight", "in_doubt", "closed" */
-const char *audit_step_state(const struct journal_step_record *step);

@@ -84,21 +84,18 @@ struct countdown {
     int64_t left;
     int64_t seq; /* of the oldest that fits */
     int result;
-    struct error *err;
+    struct error **err;
 };
 
 static bool count_back(void *context, const struct journal_entry *entry)
 {
     struct countdown *countdown = context;
-    bool belongs = false;
-    countdown->result = belonging_check(countdown->belonging, entry, &belongs, &countdown->err);
-    if (countdown->result < 0)
-        return false;
-    if (belongs) {
+    countdown->result = belonging_check(countdown->belonging, entry, countdown->err);
+    if (countdown->result > 0) {
         countdown->seq = entry->seq;
         countdown->left--;
     }
-    return countdown->left > 0;
+    return countdown->result >= 0 && countdown->left > 0;
 }
 
 /* after_seqs so that `last` entries of each journal come. */
@@ -114,17 +111,12 @@ static int go_back(struct tail *tail, int64_t last, struct error **err)
             return r;
         if (last == 0)
             continue;
-        struct countdown countdown = {.belonging = belonging_make(journal, tail->filter), .left = last};
+        struct countdown countdown = {
+            .belonging = belonging_make(journal, tail->filter), .left = last, .err = err};
         r = journal_read_entries(journal->reader, &filter, count_back, &countdown, err);
         belonging_free(countdown.belonging);
-        if (r == 0 && countdown.result < 0) {
-            r = countdown.result;
-            if (err)
-                *err = STEAL(countdown.err);
-        }
-        error_free(countdown.err);
-        if (r < 0)
-            return r;
+        if (r < 0 || countdown.result < 0)
+            return MIN(r, countdown.result);
         if (countdown.seq > 0)
             tail->after_seqs[i] = countdown.seq - 1;
     }

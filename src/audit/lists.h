@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What every stage does with its arrays, hash tables and lists of words. */
+#pragma once
+
+#include "base/alloc.h"
+
+/* Keeps the items for which the condition holds, in their order. In the condition, `item` points to each. */
+#define KEEP_IF(items, count, item, condition)                                                               \
+    do {                                                                                                     \
+        size_t kept_ = 0;                                                                                    \
+        for (size_t index_ = 0; index_ < (count); index_++) {                                                \
+            const __typeof__(*(items)) *(item) = &(items)[index_];                                           \
+            if (condition)                                                                                   \
+                (items)[kept_++] = *(item);                                                                  \
+        }                                                                                                    \
+        (count) = kept_;                                                                                     \
+    } while (0)
+
+/* Keeps the first of each run of items that compare as equal. */
+#define DROP_REPEATS(items, count, compare)                                                                  \
+    KEEP_IF(items, count, item_, kept_ == 0 || (compare)(&(items)[kept_ - 1], item_) != 0)
+
+/* A binary search for the number of items for which the condition holds. Those must come first. */
+#define COUNT_LEADING(items, count, item, condition)                                                         \
+    ({                                                                                                       \
+        size_t low_ = 0;                                                                                     \
+        for (size_t high_ = (count); low_ < high_;) {                                                        \
+            size_t middle_ = low_ + (high_ - low_) / 2;                                                      \
+            const __typeof__(*(items)) *(item) = &(items)[middle_];                                          \
+            if (condition)                                                                                   \
+                low_ = middle_ + 1;                                                                          \
+            else                                                                                             \
+                high_ = middle_;                                                                             \
+        }                                                                                                    \
+        low_;                                                                                                \
+    })
+
+/* Empties a table of uthash, and calls free_item() for each of its items. */
+#define FREE_TABLE(table, free_item)                                                                         \
+    do {                                                                                                     \
+        __typeof__(table) next_ = (table);                                                                   \
+        HASH_CLEAR(hh, table);                                                                               \
+        while (next_) {                                                                                      \
+            __typeof__(table) item_ = next_;                                                                 \
+            next_ = item_->hh.next;                                                                          \
+            (free_item)(item_);                                                                              \
+        }                                                                                                    \
+    } while (0)
+
+/* The text may be NULL. */
+#define IS_ONE_OF(text, ...) is_listed((text), (const char *const[]){__VA_ARGS__, NULL})
+static inline bool is_listed(const char *text, const char *const *list)
+{
+    while (*list && !str_equal(text, *list))
+        list++;
+    return *list != NULL;
+}
+
+static inline int compare_int64(const void *a, const void *b)
+{
+    return COMPARE(*(const int64_t *)a, *(const int64_t *)b);
+}
