@@ -120,6 +120,15 @@ static void add_expansion(struct events *events, const struct whole_operation *o
                 phrase_duration(event.duration_us, event.bound).text);
 }
 
+/* The events of an operation's steps are added together, oldest first. */
+static bool follows_update_in_place(const struct events *events, struct part_ref operation)
+{
+    for (size_t i = events->count; i-- > 0 && part_ref_equals(events->items[i].operation, operation);)
+        if (events->items[i].type == EVENT_POD_UPDATED || events->items[i].type == EVENT_POD_DELETED)
+            return events->items[i].type == EVENT_POD_UPDATED;
+    return false;
+}
+
 static void add_effect(struct events *events, const struct whole_operation *operation,
                        const struct activity *step)
 {
@@ -145,6 +154,7 @@ static void add_effect(struct events *events, const struct whole_operation *oper
     event.awaits_scale_down = rule->type == EVENT_PVC_DELETED && !operation->actor;
     if (rule->type == EVENT_PVC_DELETED || entry_has_fingerprint(step->begin, "repair"))
         event.severity = EVENT_WARNING;
+    event.ends_in_place = rule->type == EVENT_POD_DELETED && follows_update_in_place(events, event.operation);
     CLEANUP_FREE char *reason = rule->has_reason ? phrase_reason(step->begin) : NULL;
     events_add(events, event, "%s %s %s%s", event_kind_text(&event), event.name, rule->text,
                text_or(reason, ""));
