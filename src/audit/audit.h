@@ -30,6 +30,11 @@ struct audit_journal {
     int64_t watched_us;        /* of its newest run */
     bool has_stopped;          /* that run ended cleanly */
     cJSON *coverage;           /* see journal/coverage.h; NULL up to 0.9 */
+    struct gap_notes {         /* see join/gaps.c */
+        int64_t since_us, head_seq;
+        int64_t *seqs;
+        size_t count;
+    } gap_notes;
     int cluster; /* from 1. Journals have the same number unless they are known to be of different clusters */
 };
 

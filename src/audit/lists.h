@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What every stage does with its arrays, hash tables and lists of words. */
+ * What every stage does with its arrays, hash tables, and lists of words or arguments. */
 #pragma once
 
 #include "base/alloc.h"
@@ -56,6 +56,16 @@ static inline bool is_listed(const char *text, const char *const *list)
         list++;
     return *list != NULL;
 }
+
+/* In a function with the parameters `format, ...`: their text, which the caller frees. */
+#define FORMAT_ARGUMENTS(format)                                                                             \
+    ({                                                                                                       \
+        va_list arguments_;                                                                                  \
+        va_start(arguments_, format);                                                                        \
+        char *text_ = xvasprintf(format, arguments_);                                                        \
+        va_end(arguments_);                                                                                  \
+        text_;                                                                                               \
+    })
 
 static inline int compare_int64(const void *a, const void *b)
 {

@@ -1040,20 +1040,18 @@ SCENARIO(a_clock_that_is_ahead_invents_no_downtime)
     expect_true_downtime_with_clock_ahead(600);
 }
 
-SCENARIO(a_short_list_has_the_corrected_times_too)
+/* Without the gate, only the states have the whole outage. */
+SCENARIO(a_short_list_has_the_corrected_times_despite_a_wrong_clock)
 {
-    INSTALL(.replicas = 2, .is_neoset = true, .has_volumes = true);
+    INSTALL(.replicas = 2, .is_neoset = true, .lacks_gate = true);
     day_wait(day, 700);
     set_clock_ahead(3 * 3600);
     day_wait(day, 30);
-    deploy("v2", 3);
-    edit(V1 "/persistentvolumeclaims/data-db-1/status", "{status: {capacity: {storage: 2Gi}}}");
-    day_wait(day, 700);
+    deploy("v2", 700);
     reading.filter.kind = "rollout";
     const char *all = run("list", SHEET_JSONL);
     reading.filter.limit = 1;
     assert_string_equal(run("list", SHEET_JSONL), all);
-    system(TEXT("sqlite3 -readonly %s '.backup /tmp/h/clock.db'", day->journals[0])) ? abort() : (void)0;
 }
 
 SCENARIO(a_clock_that_is_behind_counts_each_outage_once)
@@ -1141,7 +1139,7 @@ int main(void)
         TEST_BOTH_KINDS(each_figure_of_a_lost_node_is_a_lower_bound),
         TEST(a_repair_counts_a_corrected_outage_once),
         TEST(a_clock_that_is_ahead_invents_no_downtime),
-        TEST(a_short_list_has_the_corrected_times_too),
+        TEST(a_short_list_has_the_corrected_times_despite_a_wrong_clock),
         TEST(a_clock_that_is_behind_counts_each_outage_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,8 +9,8 @@
 
 #include <uthash.h>
 
-/* Judging this many takes about 30 MB. */
-enum { BATCH_NOTES = 75000 };
+/* Judging this many takes about 40 MB. */
+enum { BATCH_NOTES = 50000 };
 enum { NO_BUCKET, BUCKET_FIRST, BUCKET_END = UINT8_MAX + 1 };
 
 /* The entries of one journal, from the first note in the range to the last. */

@@ -16,10 +16,7 @@ void audit_say(const struct audit *audit, const char *format, ...)
 {
     if (!audit->notice)
         return;
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *sentence = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *sentence = FORMAT_ARGUMENTS(format);
     audit->notice(audit->context, sentence);
 }
 
@@ -351,6 +348,7 @@ void journals_close(struct audit *audit)
     for (size_t i = 0; i < audit->count; i++) {
         journal_reader_close(audit->journals[i].reader);
         json_delete(STEAL(audit->journals[i].coverage));
+        free(STEAL(audit->journals[i].gap_notes.seqs));
     }
     audit->count = 0;
 }

@@ -3,7 +3,6 @@
 
 #include "audit/load/filter_values.h"
 #include "audit/load/match.h"
-#include "audit/load/steps.h"
 
 enum { PAGE_ROWS = 1000 };
 
@@ -169,9 +168,13 @@ static int read_straight(struct flow *flow, int64_t after_seq, int64_t limit, st
     struct journal_reader *reader = flow->journal->reader;
     if (query->kind == RECORD_ENTRY)
         return read_entries(flow, after_seq, limit, err);
-    if (query->kind == RECORD_STEP)
-        return steps_read(flow->journal, after_seq, wanted->since_us, wanted->until_us, limit, pass_step,
-                          flow, err);
+    if (query->kind == RECORD_STEP) {
+        struct journal_step_filter steps = {.after_seq = after_seq,
+                                            .since_us = wanted->since_us,
+                                            .until_us = wanted->until_us,
+                                            .limit = limit};
+        return journal_read_steps(reader, &steps, pass_step, flow, err);
+    }
     if (query->kind == RECORD_WAIT) {
         struct journal_wait_filter waits = {.after_seq = after_seq,
                                             .since_us = wanted->since_us,

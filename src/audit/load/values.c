@@ -12,19 +12,18 @@ const char *bound_name(enum bound bound)
     return names[bound];
 }
 
-const char *duration_bound_text(int64_t duration_us, enum bound bound, char text[static BOUND_TEXT_SIZE])
-{
-    static const char *const prefixes[] = {"", "at least ", "at most ", "about "};
-    char duration[TIME_TEXT_SIZE];
-    duration_format(duration_us, duration);
-    snprintf(text, BOUND_TEXT_SIZE, "%s%s", prefixes[bound], duration);
-    return text;
-}
-
 struct phrase phrase_duration(int64_t duration_us, enum bound bound)
 {
+    static const char *const prefixes[] = {"", "at least ", "at most ", "about "};
     struct phrase phrase;
-    duration_bound_text(duration_us, bound, phrase.text);
+    duration_format(duration_us, stpcpy(phrase.text, prefixes[bound]));
+    return phrase;
+}
+
+struct phrase phrase_instant(const struct sheet_look *look, int64_t at_us)
+{
+    struct phrase phrase;
+    sheet_format_time(look, at_us, phrase.text);
     return phrase;
 }
 

@@ -6,7 +6,7 @@
 
 #include "audit/audit.h"
 
-enum { NOT_KNOWN = -1, BOUND_TEXT_SIZE = 48 };
+enum { NOT_KNOWN = -1 };
 /* The bound of a sum is the bitwise OR of its terms' bounds. */
 enum bound { BOUND_EXACT = 0, BOUND_AT_LEAST = 1, BOUND_AT_MOST = 2, BOUND_MIXED = 3 };
 
@@ -28,10 +28,10 @@ static inline const char *owner_name(const char *owner)
 
 /* "exact", "at_least", "at_most" or "mixed" */
 const char *bound_name(enum bound bound);
-/* "4.4s", "at least 4.4s", "at most 4.4s" or "about 4.4s". Returns text. */
-const char *duration_bound_text(int64_t duration_us, enum bound bound, char text[static BOUND_TEXT_SIZE]);
-
+/* "4.4s", "at least 4.4s", "at most 4.4s" or "about 4.4s". */
 struct phrase phrase_duration(int64_t duration_us, enum bound bound);
+/* As sheet_format_time() has it. */
+struct phrase phrase_instant(const struct sheet_look *look, int64_t at_us);
 /* "1 outage", "2 outages" */
 struct phrase phrase_count(size_t count, const char *noun);
 /* "mysql:8.0 → mysql:8.1", or "" without either. The caller's. */

@@ -25,10 +25,7 @@ enum sheet_tone event_severity_tone(enum event_severity severity)
  * with the message, because a chronology can have a million events. */
 void events_add(struct events *events, struct event event, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *message = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *message = FORMAT_ARGUMENTS(format);
     const char **texts[] = {&event.namespace, &event.owner, &event.kind,   &event.name,
                             &event.actor,     &event.label, &event.detail, &event.cluster,
                             &event.user,      &event.image, &event.fact};
@@ -50,10 +47,7 @@ void events_add(struct events *events, struct event event, const char *format, .
 
 void events_tell(struct events *events, struct event event, const char *details, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *verb = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *verb = FORMAT_ARGUMENTS(format);
     events_add(events, event, "%s %s %s%s%s%s", event_kind_text(&event), event.name, verb,
                event.image ? " " : "", event.image ?: "", details ?: "");
 }

@@ -39,10 +39,7 @@ const char *phase_words(enum phase_kind kind)
 
 void facts_add(cJSON *facts, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     int count = cJSON_GetArraySize(facts);
     if (count <= FACTS_MAX && !json_has_str(facts, text))
         json_append_str(facts, count < FACTS_MAX ? text : "and more");

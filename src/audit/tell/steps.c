@@ -4,7 +4,6 @@
 #include "audit/load/facts.h"
 #include "audit/tell/sources.h"
 #include "audit/tell/wording.h"
-#include "journal/history.h"
 
 #define PVC "PersistentVolumeClaim"
 

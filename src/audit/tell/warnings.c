@@ -75,9 +75,8 @@ static bool shows_end(const struct noted_state *state, const struct member_warni
  * or NULL. */
 static const struct noted_state *find_end(const struct members *members, const struct member_warning *warning)
 {
-    const struct workload *workload = members_find_workload(members, warning->namespace, warning->owner);
-    const struct noted_state *state =
-        states_at(workload_find_member(workload, warning->pod), warning->last_us);
+    const struct noted_state *state = states_at(
+        members_find_member(members, warning->namespace, warning->owner, warning->pod), warning->last_us);
     /* The kubelet also reports that it cannot refresh a volume of a running pod. */
     if (!str_equal(warning->reason, "Killing") && !str_equal(warning->by, "kubelet") &&
         (!is_of_volume(warning) || (state && state->is_ready)))

@@ -564,6 +564,29 @@ static void a_failed_write_that_only_saves_time_is_no_problem(void **state)
            "!early");
 }
 
+static void recreate(struct history *history, int64_t operation, const char *pod)
+{
+    CLEANUP_FREE char *reason = xasprintf("%s: recreate it (db-2 restarted again)", pod);
+    int64_t step = history_intent(history, operation, "delete", pod, reason);
+    history_answer(history, JOURNAL_APPLIED, operation, step, 1, 200, NULL);
+    int64_t down_us = down(history, operation, pod);
+    pass(history, 3);
+    up(history, operation, pod, down_us, 3);
+}
+
+static void a_rollout_says_why_it_went_on_with_new_pods(void **state)
+{
+    int64_t rollout = begin(*state, "rollout", "helm", "db:2");
+    update(*state, rollout, "db-2", 4);
+    recreate(*state, rollout, "db-1");
+    recreate(*state, rollout, "db-0");
+    history_end(*state, rollout, "completed", NULL);
+    EXPECT(markdown(*state, whole_set), "| Pod db-1 was deleted, to recreate it (db-2 restarted again) |",
+           "!Pod db-0 was deleted");
+    EXPECT(markdown_of(*state, rollout),
+           "  - Pod db-1 was deleted, to recreate it (db-2 restarted again), at ", "!Pod db-0 was deleted");
+}
+
 static void a_refused_replica_is_time_below_the_desired_count(void **state)
 {
     int64_t scale = history_begin(*state, "scale", "db", "{\"from\":\"2\",\"to\":\"3\",\"replicas\":3}");
@@ -2405,6 +2428,7 @@ int main(void)
         TEST(the_cards_describe_one_event),
         TEST(a_namespace_opens_with_its_downtime),
         TEST(a_failed_write_that_only_saves_time_is_no_problem),
+        TEST(a_rollout_says_why_it_went_on_with_new_pods),
         TEST(a_refused_replica_is_time_below_the_desired_count),
         TEST(a_new_set_has_no_ready_pod_only_if_its_first_replica_fails),
         TEST(pods_that_never_became_ready_are_downtime),

@@ -17,8 +17,7 @@ struct making {
 
 static const struct noted_states *find_member(const struct members *members, const struct pod_outage *outage)
 {
-    return workload_find_member(members_find_workload(members, outage->namespace, outage->owner),
-                                outage->pod);
+    return members_find_member(members, outage->namespace, outage->owner, outage->pod);
 }
 
 /* Gives each down that overlaps the outage that one, unless another begins nearer to it. */

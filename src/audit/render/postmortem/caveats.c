@@ -11,10 +11,7 @@ enum { GAPS_SHOWN = 5 };
 
 static __attribute__((format(printf, 2, 3))) void say(struct review *review, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     text[0] = (char)toupper((unsigned char)text[0]);
     APPEND(review->caveats, review->caveat_count, arena_copy_text(&review->arena, text));
 }

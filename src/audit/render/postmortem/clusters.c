@@ -113,8 +113,7 @@ int review_keep_one_cluster(struct review *review, struct part_ref asked, const 
             operation_done(operation);
             continue;
         }
-        struct id_text id;
-        audit_id_text(review->audit, operation->journal, operation->record.id, &id);
+        struct phrase id = audit_id_text(review->audit, operation->journal, operation->record.id);
         free(caveat);
         caveat = xasprintf("Operations of neosetctl in another cluster are left out (%zu). For a report on "
                            "the newest, at %s, ask for operation %s",

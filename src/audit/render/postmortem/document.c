@@ -192,10 +192,7 @@ static void wrap_lines(struct document *document)
 
 void document_text(struct document *document, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     add_text(document, text);
 }
 
@@ -272,10 +269,7 @@ void document_heading(struct document *document, const char *text)
 
 void document_note(struct document *document, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     document_markup(document, "<p class=\"note\">", "\n");
     document_field(document, "note");
     add_text(document, text);
@@ -346,10 +340,7 @@ static void end_cell(struct document *document)
 
 void document_cell(struct document *document, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     begin_cell(document, text);
     add_text(document, text);
     end_cell(document);

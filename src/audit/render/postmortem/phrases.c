@@ -42,12 +42,7 @@ struct phrase phrase_took(const struct review *review, const struct whole_operat
 
 struct phrase phrase_id(const struct review *review, struct part_ref part)
 {
-    struct id_text id = {""};
-    if (part.id != 0)
-        audit_id_text(review->audit, part.journal, part.id, &id);
-    struct phrase phrase;
-    snprintf(phrase.text, sizeof phrase.text, "%s", id.text);
-    return phrase;
+    return part.id != 0 ? audit_id_text(review->audit, part.journal, part.id) : (struct phrase){""};
 }
 
 /* The stored outcome, unless that would mislead. A rollout that a partition holds is not merely open. One

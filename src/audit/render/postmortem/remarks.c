@@ -15,10 +15,7 @@ enum { EVENTS_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
 
 void answer_say(struct answer *answer, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     if (answer->is_remark) {
         document_note(answer->document, "%s.", text);
         return;

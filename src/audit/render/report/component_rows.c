@@ -43,7 +43,7 @@ static void add_row(struct sorted_rows *rows, const struct incidents *incidents,
                       *message = component_down_text(down);
     CLEANUP_FREE char *incident = down->is_incident ? incident_id(incidents_find(incidents, time)) : NULL;
     struct part_ref operation = down->change.operation;
-    struct id_text id;
+    struct phrase id;
     const struct sheet_cell cells[ARRAY_SIZE(columns)] = {
         cell_number(down->since_us),
         down->last->end ? cell_number(down->until_us) : cell_null(),

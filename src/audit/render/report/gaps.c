@@ -63,10 +63,9 @@ static void say_unrecorded(const struct remarks *remarks)
         audit_say(audit, "%s", text);
         return;
     }
-    char first[40];
-    sheet_format_time(&audit->look, remarks->first_us, first);
+    struct phrase first = phrase_instant(&audit->look, remarks->first_us);
     audit_say(audit, "%s. In all, %zu times are missing, from %s on; `export events` lists them", text,
-              remarks->count, first);
+              remarks->count, first.text);
 }
 
 int gaps_say_and_pass(struct audit *audit, const struct audit_filter *filter, gap_each *each, void *context,

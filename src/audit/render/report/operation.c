@@ -87,10 +87,7 @@ void stories_done(struct stories *stories)
 
 void story_add_field(struct buf *out, const char *name, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     buf_addf(out, "  %-9s ", name);
     escape_plain(out, *text ? text : "-");
     buf_add_char(out, '\n');
@@ -101,12 +98,10 @@ void stories_add_summary(const struct stories *stories)
     const struct whole_operation *operation = &stories->operation;
     const struct audit *audit = stories->items[0].audit;
     struct buf *out = &audit->out->text;
-    char at[40] = "";
-    char outage[BOUND_TEXT_SIZE];
-    if (operation->changed_us)
-        sheet_format_time(&audit->look, operation->changed_us, at);
+    struct phrase at =
+        operation->changed_us ? phrase_instant(&audit->look, operation->changed_us) : (struct phrase){""};
     if (operation->actor)
-        story_add_field(out, "actor", "%s%s%s", operation->actor, *at ? " at " : "", at);
+        story_add_field(out, "actor", "%s%s%s", operation->actor, *at.text ? " at " : "", at.text);
     if (operation->user)
         story_add_field(out, "user", "%s", operation->user);
     if (operation->cause)
@@ -137,7 +132,7 @@ void stories_add_summary(const struct stories *stories)
                         operation->recreations == 1 ? "pod" : "pods");
     if (operation->outage_us != NOT_KNOWN)
         story_add_field(out, "outage", "%s%s",
-                        duration_bound_text(operation->outage_us, operation->outage_bound, outage),
+                        phrase_duration(operation->outage_us, operation->outage_bound).text,
                         operation_failover(operation) ? " without a primary" : ", summed over pods");
     else if (operation->observed.is_found)
         story_add_field(out, "note",

@@ -2,7 +2,6 @@
 #include "audit/render/report/operation_part.h"
 
 #include "journal/history.h"
-#include "journal/step_key.h"
 
 static bool keep_operation(void *context, const struct journal_operation_record *operation)
 {
@@ -21,8 +20,9 @@ static bool keep_entry(void *context, const struct journal_entry *entry)
 static bool keep_step(void *context, const struct journal_step_record *step)
 {
     struct story *story = context;
+    struct journal_step_record *copy = record_copy_step(step);
     APPEND(story->parts, story->part_count,
-           (struct story_part){.seq = step->intent.seq, .step = record_copy_step(step)});
+           (struct story_part){.seq = step->intent.seq, .begin = &copy->intent, .step = copy});
     return true;
 }
 
@@ -30,7 +30,8 @@ static bool keep_wait(void *context, const struct journal_wait_record *wait)
 {
     struct story *story = context;
     struct journal_wait_record *copy = record_copy_wait(wait);
-    APPEND(story->parts, story->part_count, (struct story_part){.seq = wait->begin.seq, .wait = copy});
+    APPEND(story->parts, story->part_count,
+           (struct story_part){.seq = wait->begin.seq, .begin = &copy->begin, .wait = copy});
     return true;
 }
 
@@ -120,14 +121,13 @@ static void place_parts(struct story *story)
         story->end_us = MAX(story->end_us, story->audit->now_us);
     for (size_t i = 0; i < story->part_count; i++) {
         struct story_part *part = &story->parts[i];
-        const struct journal_entry *begin = part->step ? &part->step->intent : &part->wait->begin;
         const struct journal_entry *end = NULL;
         if (part->step && part->step->has_outcome)
             end = &part->step->outcome;
         if (part->wait && part->wait->has_end)
             end = &part->wait->end;
         part->is_open = end == NULL;
-        part->begin_us = story_position_us(story, begin);
+        part->begin_us = story_position_us(story, part->begin);
         part->end_us = end ? MAX(story_position_us(story, end), part->begin_us) : story->end_us;
     }
 }

@@ -12,8 +12,9 @@
 
 /* A step or a wait. */
 struct story_part {
-    int64_t seq;                      /* of its intent or wait_begin */
-    struct journal_step_record *step; /* one of the two */
+    int64_t seq;
+    const struct journal_entry *begin; /* its intent or wait_begin */
+    struct journal_step_record *step;  /* one of the two */
     struct journal_wait_record *wait;
     int64_t begin_us; /* positions, see story_position_us */
     int64_t end_us;   /* of an open one: the end of the story */

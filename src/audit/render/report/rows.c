@@ -14,26 +14,27 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-void audit_id_text(const struct audit *audit, const struct audit_journal *journal, int64_t seq,
-                   struct id_text *ret)
+struct phrase audit_id_text(const struct audit *audit, const struct audit_journal *journal, int64_t seq)
 {
+    struct phrase id;
     if (journal->is_implicit || (audit->count > 1 && !audit->journals[1].is_implicit))
-        snprintf(ret->text, sizeof ret->text, "%s:%" PRId64, journal->prefix, seq);
+        snprintf(id.text, sizeof id.text, "%s:%" PRId64, journal->prefix, seq);
     else
-        snprintf(ret->text, sizeof ret->text, "%" PRId64, seq);
+        snprintf(id.text, sizeof id.text, "%" PRId64, seq);
+    return id;
 }
 
 struct sheet_cell audit_id_cell(const struct audit *audit, const struct audit_journal *journal, int64_t seq,
-                                struct id_text *memory)
+                                struct phrase *memory)
 {
     if (seq == 0 || audit->count == 1)
         return cell_number_or_null(seq);
-    audit_id_text(audit, journal, seq, memory);
+    *memory = audit_id_text(audit, journal, seq);
     return cell_text(memory->text);
 }
 
 struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit_journal *journal,
-                                   int64_t operation, struct id_text *memory)
+                                   int64_t operation, struct phrase *memory)
 {
     struct part_ref first = joins_first_part(audit->joins, (struct part_ref){journal, operation});
     return audit_id_cell(audit, first.journal, first.id, memory);
@@ -272,10 +273,9 @@ const struct audit_sheet audit_operation_sheet = {operation_columns, OP_COLUMNS}
 
 static char *parts_text(const struct audit *audit, const struct whole_operation *operation)
 {
-    struct buf text = BUF_INIT(operation->part_count * sizeof(struct id_text));
+    struct buf text = BUF_INIT(operation->part_count * sizeof(struct phrase));
     for (size_t i = 0; i < operation->part_count; i++) {
-        struct id_text id;
-        audit_id_text(audit, operation->parts[i].journal, operation->parts[i].id, &id);
+        struct phrase id = audit_id_text(audit, operation->parts[i].journal, operation->parts[i].id);
         buf_addf(&text, "%s%s", i > 0 ? " " : "", id.text);
     }
     return buf_take(&text);
@@ -308,11 +308,11 @@ static void fill_summary(const struct audit *audit, const struct whole_operation
     cells[OP_OWNER] = cell_text(json_str(operation->detail, HISTORY_OWNER));
     cells[OP_VERDICT] = cell_text(verdict_text(&operation->verdict));
     cells[OP_USER] = cell_text(operation->user);
-    const char *outage =
-        has_outage ? duration_bound_text(operation->outage_us, operation->outage_bound, row->outage) : NULL;
+    if (has_outage)
+        row->outage = phrase_duration(operation->outage_us, operation->outage_bound);
     bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_us == 0 &&
                    operation->outage_bound == BOUND_EXACT;
-    cells[OP_OUTAGE_TEXT] = cell_text(is_none ? "none" : outage);
+    cells[OP_OUTAGE_TEXT] = cell_text(is_none ? "none" : has_outage ? row->outage.text : NULL);
 }
 
 static void fill_short(const struct audit *audit, const struct whole_operation *operation,

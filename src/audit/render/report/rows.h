@@ -9,30 +9,26 @@
 #include "audit/load/values.h"
 
 /* "a1b2:17" */
-struct id_text {
-    char text[56];
-};
-void audit_id_text(const struct audit *audit, const struct audit_journal *journal, int64_t seq,
-                   struct id_text *ret);
+struct phrase audit_id_text(const struct audit *audit, const struct audit_journal *journal, int64_t seq);
 /* A number with one journal, text in memory with several; null for 0. */
 struct sheet_cell audit_id_cell(const struct audit *audit, const struct audit_journal *journal, int64_t seq,
-                                struct id_text *memory);
+                                struct phrase *memory);
 
 /* The same for the id that `export operations` shows for the operation with this part. */
 struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit_journal *journal,
-                                   int64_t operation, struct id_text *memory);
+                                   int64_t operation, struct phrase *memory);
 
 enum { AUDIT_COLUMNS_MAX = 48, AUDIT_ROW_IDS = 5 };
 
 /* One row's cells and the memory that they point into. */
 struct audit_row {
     struct sheet_cell cells[AUDIT_COLUMNS_MAX];
-    struct id_text ids[AUDIT_ROW_IDS];
+    struct phrase ids[AUDIT_ROW_IDS];
     char *object; /* "NeoSet/mysql" */
     char *parts;  /* "a1b2:17 c3d4:5" */
     char *change; /* "16.4 -> 16.6" */
     char *from, *to, *incident, *message, *response;
-    char outage[BOUND_TEXT_SIZE];
+    struct phrase outage;
 };
 void audit_row_done(struct audit_row *row);
 
