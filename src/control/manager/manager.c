@@ -329,7 +329,8 @@ void manager_write_metrics(const struct manager *manager, struct buf *text)
     metrics_write(text, "neoset_journal_went_back", "gauge", "1 if the journal is an older or forked copy.",
                   manager->went_back);
     if (!manager->options.is_history_only)
-        metrics_write(text, "neoset_leading", "gauge", "1 if this controller is the leader.", manager->leads);
+        metrics_write(text, "neoset_leading", "gauge", "1 if this controller is the leader.",
+                      manager_may_reconcile(manager));
     metrics_write(text, "neoset_epoch", "gauge", "Leadership term of new journal entries.",
                   journal_epoch(services->journal));
     for (const struct reconciler *each = manager->reconcilers; each; each = each->next)

@@ -29,15 +29,26 @@ static cJSON *summary_of(const struct cached_set *set)
     return status;
 }
 
+/* A new leader journals an unfinished rollout anew, so the age counts from the edit if that is known. */
+static int64_t rollout_age_s(const struct controller *controller, const struct set_group *group)
+{
+    const struct set_state *state = group->state;
+    int64_t changed_us = history_rollout_changed_us(state ? state->history : NULL);
+    if (changed_us > 0)
+        return MAX(env_wall_us(controller->env) - changed_us, 0) / US_PER_S;
+    const struct kube_ref ref = {KUBE_NEOSET, group->namespace, group->name};
+    return object_operation_age_s(manager_services(controller->manager), &ref, "rollout");
+}
+
 /* From the stored status, so that the metrics agree with kubectl. */
 static void add_set(const struct controller *controller, struct object_metrics *metrics,
-                    const struct cached_set *set)
+                    const struct set_group *group)
 {
+    const struct cached_set *set = group->set;
     BLAME_SCOPE(kube_object_ref_text(KUBE_NEOSET, set->namespace, set->name));
     cJSON *status = summary_of(set);
     CLEANUP_JSON cJSON *object = json_new_object();
     json_add_item(object, "status", status);
-    const struct kube_ref ref = {KUBE_NEOSET, set->namespace, set->name};
     const struct object_sample sample = {
         .namespace = set->namespace,
         .name = set->name,
@@ -48,7 +59,7 @@ static void add_set(const struct controller *controller, struct object_metrics *
         .phase = json_str(status, "phase"),
         .is_stalled = kube_object_condition_is_true(object, "Stalled"),
         .is_progressing = kube_object_condition_is_true(object, "Reconciling"),
-        .rollout_age_s = object_operation_age_s(manager_services(controller->manager), &ref, "rollout"),
+        .rollout_age_s = rollout_age_s(controller, group),
         .volume_state = json_str(kube_object_condition(object, "VolumesConverged"), "reason")};
     object_metrics_add(metrics, &sample);
 }
@@ -59,11 +70,11 @@ static void write_sets(const struct controller *controller, struct buf *text)
     object_metrics_begin(&metrics, text, "neoset_set");
     for (const struct set_group *group = controller->store->groups; group; group = group->hh.next)
         if (group->set && manager_may_reconcile(controller->manager))
-            add_set(controller, &metrics, group->set);
+            add_set(controller, &metrics, group);
     object_metrics_end(&metrics);
 }
 
-/* Each of these returns UNUSED if the NeoSet does not set the field that it is about. */
+/* Each of these returns UNUSED if it does not apply to the NeoSet. */
 enum { UNUSED = -1 };
 
 static int64_t count_primaries(const struct cached_set *set)
@@ -120,6 +131,25 @@ static int64_t awaits_turn(const struct cached_set *set)
     return set->group ? is_waiting_for(set, NEOSET_AWAITING_TURN) : UNUSED;
 }
 
+/* Pods that have yet to be Ready for the first time do not count, so a first start and a scale-up lose no
+ * majority. Nor does a rollout that keeps within maxUnavailable, until it stalls. */
+static int64_t has_lost_majority(const struct cached_set *set)
+{
+    int64_t members = MIN(set->peak_ready, set->spec.replicas);
+    if (members < 3)
+        return UNUSED;
+    CLEANUP_JSON cJSON *object = json_new_object();
+    cJSON *status = summary_of(set);
+    json_add_item(object, "status", status);
+    int64_t ready = json_int64_or(status, "readyReplicas", 0);
+    const char *phase = json_str(status, "phase");
+    bool is_rolling_out = (str_equal(phase, "Canary") || str_equal(phase, "RollingOut")) &&
+                          kube_object_condition_is_true(object, "Reconciling");
+    if (is_rolling_out && members - ready <= set->spec.max_unavailable)
+        return false;
+    return 2 * ready <= members;
+}
+
 static void write_primaries(const struct controller *controller, struct buf *text)
 {
     metrics_describe(text, "neoset_set_primary_missing", "gauge",
@@ -144,6 +174,9 @@ static void write_databases(const struct controller *controller, struct buf *tex
         int64_t (*value)(const struct cached_set *set);
     } gauges[] = {
         {"neoset_set_primaries", "Pods that match the primary's selector.", count_primaries},
+        {"neoset_set_majority_lost",
+         "1 while no majority of three or more pods is Ready, unless a rollout intends that.",
+         has_lost_majority},
         {"neoset_set_hooks_running", "Hooks that are running.", count_running_hooks},
         {"neoset_set_hook_failures", "Attempts of a hook that have failed in a row.", count_hook_failures},
         {"neoset_set_awaiting_switchover", "1 while the primary waits for a switchover.", awaits_switchover},

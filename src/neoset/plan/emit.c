@@ -309,6 +309,13 @@ void plan_keep_wait(struct plan *plan, struct neoset_wait wait)
     for (size_t i = 0; may_repeat && i < out->wait_count; i++)
         if (str_equal(out->waits[i].action, wait.action) && str_equal(out->waits[i].name, wait.name))
             return;
+    /* No event comes at a deadline. A wait that is new to this journal has its whole limit ahead. */
+    if (wait.limit_us > 0 && !wait.held) {
+        struct neoset_wait_view view;
+        (void)plan_find_wait(plan, wait.action, wait.resource, wait.name, wait.limit_us, &view);
+        if (!view.expired)
+            plan_requeue_for_wait(plan, &view, wait.limit_us);
+    }
     wait.name = xstrdup(wait.name);
     wait.reason = xstrdup_or_null(wait.reason);
     APPEND(out->waits, out->wait_count, wait);
@@ -332,9 +339,12 @@ bool plan_await(struct plan *plan, const char *action, int64_t limit_us, const c
                                               .name = plan->set->name,
                                               .limit_us = limit_us,
                                               .reason = reason});
-    if (!view.expired)
-        plan_requeue_for_wait(plan, &view, limit_us);
     return view.expired;
+}
+
+bool plan_shows_stall(const struct plan *plan, const char *reason)
+{
+    return str_equal(plan->set->stall_reason, reason);
 }
 
 void plan_end_wait(struct plan *plan, const char *action, enum kube_resource resource, const char *name)

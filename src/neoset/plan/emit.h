@@ -48,12 +48,16 @@ bool plan_find_wait(const struct plan *plan, const char *action, enum kube_resou
                     const char *name, int64_t limit_us, struct neoset_wait_view *ret);
 /* Requeues for the end of an open wait. */
 void plan_requeue_for_wait(struct plan *plan, const struct neoset_wait_view *view, int64_t limit_us);
-/* Opens the wait or keeps it open; one that a reconcile does not keep is dropped. Copies name and reason. */
+/* Opens the wait or keeps it open; one that a reconcile does not keep is dropped. Copies name and reason.
+ * Requeues for its limit, unless it is held. */
 void plan_keep_wait(struct plan *plan, struct neoset_wait wait);
 void plan_keep_pod_wait(struct plan *plan, const char *action, const char *pod, int64_t limit_us,
                         const char *reason);
 /* Keeps a wait of the NeoSet open, and returns whether it has lasted limit_us. */
 bool plan_await(struct plan *plan, const char *action, int64_t limit_us, const char *reason);
+/* Whether the status is Stalled for this reason. A new leader times each wait anew, which must not end a
+ * stall. */
+bool plan_shows_stall(const struct plan *plan, const char *reason);
 /* Ends the wait as successful. */
 void plan_end_wait(struct plan *plan, const char *action, enum kube_resource resource, const char *name);
 

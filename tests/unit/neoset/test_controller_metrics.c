@@ -60,6 +60,73 @@ static void a_rollout_at_its_partition_ages_across_a_restart_without_progressing
     assert_in_range(value(scene, SET("rollout_age_seconds", "")), 198, 200);
 }
 
+static void set_behaviour(struct scene *scene, int ordinal, const char *behaviour)
+{
+    CLEANUP_FREE char *path = xasprintf(PODS_PATH "/mysql-%d", ordinal);
+    CLEANUP_FREE char *patch =
+        xasprintf("{\"metadata\":{\"annotations\":{\"kubesim.neo.io/behaviour\":\"%s\"}}}", behaviour);
+    merge(scene, path, patch);
+}
+
+/* Returns the fewest Ready pods. */
+static int64_t assert_majority_is_kept(struct scene *scene, int seconds)
+{
+    int64_t fewest = INT64_MAX;
+    for (int tenth = 0; tenth < 10 * seconds; tenth++) {
+        pass(scene, 100 * US_PER_MS);
+        assert_int_not_equal(value(scene, SET("majority_lost", "")), 1);
+        fewest = MIN(fewest, value(scene, SET("replicas_ready", "")));
+    }
+    return fewest;
+}
+
+static void a_majority_is_of_the_pods_that_have_been_ready(void **state)
+{
+    struct scene *scene = *state;
+    create_set(scene, 3, 1, "mysql:8.0");
+    start(scene);
+    assert_true(assert_majority_is_kept(scene, 30) <= 0);
+    patch_set(scene, "{\"spec\":{\"replicas\":0}}");
+    assert_majority_is_kept(scene, 40);
+    patch_set(scene, "{\"spec\":{\"replicas\":3}}");
+    assert_majority_is_kept(scene, 30);
+    fault(scene, "403,verb=create,resource=pods,times=100000");
+    patch_set(scene, "{\"spec\":{\"replicas\":7}}");
+    assert_int_equal(assert_majority_is_kept(scene, 30), 3);
+
+    set_behaviour(scene, 0, "never-ready");
+    pass(scene, 40 * US_PER_S);
+    assert_int_equal(value(scene, SET("majority_lost", "")), 0);
+    set_behaviour(scene, 1, "never-ready");
+    pass(scene, 40 * US_PER_S);
+    assert_int_equal(value(scene, SET("majority_lost", "")), 1);
+    kill_program(&scene->program);
+    CLEANUP_FREE char *journal = xasprintf("%s.next", scene->files.path);
+    start_program(scene, &scene->program, journal, "pod-1");
+    pass(scene, US_PER_S);
+    assert_int_equal(value(scene, SET("majority_lost", "")), 1);
+    set_behaviour(scene, 1, "ok");
+    pass(scene, 40 * US_PER_S);
+    assert_int_equal(value(scene, SET("majority_lost", "")), 0);
+}
+
+static void a_rollout_loses_the_majority_only_when_it_fails(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 4, 3);
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":3,\"inPlaceUpdateStrategy\":{\"prefetch\":"
+                     "\"Never\"}}}}");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 60 * US_PER_S);
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":0}}}");
+    pass(scene, 20 * US_PER_MS); /* the three pods are patched, and not Ready again yet */
+    for (int i = 0; i < 3; i++)
+        set_behaviour(scene, i, "never-ready");
+    assert_int_equal(assert_majority_is_kept(scene, 200), 1);
+    pass(scene, 200 * US_PER_S);
+    assert_int_equal(value(scene, SET("majority_lost", "")), 1);
+}
+
 static void gauges_follow_roles_the_budget_and_hooks(void **state)
 {
     struct scene *scene = *state;
@@ -153,6 +220,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         scene_test(gauges_follow_a_rollout_that_fails_and_recovers),
         scene_test(a_rollout_at_its_partition_ages_across_a_restart_without_progressing),
+        scene_test(a_majority_is_of_the_pods_that_have_been_ready),
+        scene_test(a_rollout_loses_the_majority_only_when_it_fails),
         scene_test(gauges_follow_roles_the_budget_and_hooks),
         scene_test(a_standby_names_no_set),
         scene_test(errors_are_counted_by_reason),

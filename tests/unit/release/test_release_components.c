@@ -149,6 +149,21 @@ SCENARIO(so_is_five_minutes_without_improvement)
     assert_string_equal(noted("incident"), "no_progress");
 }
 
+SCENARIO(both_times_end_under_a_new_leader)
+{
+    install("9.9.1");
+    set_ready(WEBSERVICE, 0);
+    set_ready(SIDEKIQ, 0);
+    await_status("conditions.Serving.reason", "ReplicasMissing");
+    set_ready(WEBSERVICE, 1);
+    fail_over();
+    run_for(45);
+    assert_int_equal(down_gauge("Deployment", "gitlab-sidekiq"), 1);
+    assert_int_equal(down_gauge("Deployment", "gitlab-webservice"), 0);
+    run_for(300);
+    assert_int_equal(down_gauge("Deployment", "gitlab-webservice"), 1);
+}
+
 SCENARIO(a_deployment_that_cannot_create_pods_says_so)
 {
     install("9.9.1");
@@ -502,6 +517,7 @@ int main(int argc, char **argv)
         release_test(no_ready_replica_for_30_seconds_is_an_incident),
         release_test(an_error_is_one_at_once_and_its_facts_are_fields),
         release_test(so_is_five_minutes_without_improvement),
+        release_test(both_times_end_under_a_new_leader),
         release_test(a_deployment_that_cannot_create_pods_says_so),
         release_test(a_deleted_workload_that_cannot_be_repaired_is_down),
         release_test(an_install_a_new_component_and_a_scale_up_are_no_outage),

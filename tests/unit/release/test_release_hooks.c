@@ -129,6 +129,28 @@ static void create_pod_of_hook(const char *name, const char *job_uid, const char
                 name, job_uid, image));
 }
 
+static void hand_over(void)
+{
+    stop_program(lab.scene, &lab.scene->program);
+    str_replace(&lab.scene->files.path, TEXT("%s.next", lab.scene->files.path));
+    start_controller();
+}
+
+SCENARIO(a_new_leader_keeps_the_deadline_and_the_back_off_of_a_hook)
+{
+    begin_held_hook();
+    run_for(300);
+    hand_over();
+    run_for(275);
+    assert_reason("Initialized", "RunningHooks");
+    await_status("phase", "Failed");
+    assert_contains(message_of("Initialized"), "did not finish in 10 minutes");
+    hand_over();
+    assert_int_equal(hook_runs(), 1);
+    run_for(60);
+    assert_int_equal(hook_runs(), 2);
+}
+
 SCENARIO(a_hook_that_cannot_pull_its_image_says_so)
 {
     begin_held_hook();
@@ -260,6 +282,7 @@ int main(int argc, char **argv)
         release_test(a_failing_hook_stops_the_install_and_backs_off),
         release_test(only_a_known_reason_of_a_job_is_repeated),
         release_test(a_hook_has_ten_minutes),
+        release_test(a_new_leader_keeps_the_deadline_and_the_back_off_of_a_hook),
         release_test(a_hook_that_cannot_pull_its_image_says_so),
         release_test(a_deleted_hook_fails_the_run),
         release_test(a_spec_change_lets_the_running_hook_finish),

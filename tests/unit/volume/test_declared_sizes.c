@@ -443,6 +443,44 @@ SCENARIO(a_leader_with_another_journal_recreates_the_set_at_once)
     assert_resized("2Gi 2Gi / 2Gi");
 }
 
+/* Each wait is then timed by a leader that saw nothing of its start, and no event comes. */
+static void hand_over_after(int seconds)
+{
+    run_for(seconds);
+    stop_program(cluster.scene, &cluster.scene->program);
+    start_controller(TEXT("%s.other", cluster.scene->files.path));
+}
+
+SCENARIO(the_quiet_time_ends_under_a_new_leader)
+{
+    edit(SET, "metadata: {annotations: {meta.helm.sh/release-name: db}}");
+    deploy("data=2Gi");
+    hand_over_after(300);
+    assert_string_equal(sizes(), "2Gi 2Gi / 1Gi");
+    run_for(910);
+    assert_resized("2Gi 2Gi / 2Gi");
+}
+
+SCENARIO(a_new_leader_reports_a_silent_storage_driver)
+{
+    set_resizer("never");
+    deploy("data=2Gi");
+    hand_over_after(1);
+    assert_null(strstr(events(), "Warning"));
+    run_for(200);
+    assert_contains(events(), "Warning");
+}
+
+SCENARIO(a_new_leader_reports_a_statefulset_that_stays_terminating)
+{
+    kubesim_set_gc(sim_server_kubesim(cluster.scene->server), false, 0, 0);
+    deploy("data=2Gi");
+    hand_over_after(60);
+    assert_null(strstr(events(), "Warning"));
+    run_for(340);
+    assert_contains(events(), "is terminating (finalizers: orphan)");
+}
+
 SCENARIO(slow_admission_only_delays_a_resize)
 {
     fault(cluster.scene, "admission=33s,resource=[!l]*,times=0"); /* all but the Lease */
@@ -766,6 +804,16 @@ SCENARIO(a_scale_down_that_stalls_leaves_the_owner_with_a_warning)
     assert_contains(events(), "keeps the Namespace as an owner");
 }
 
+SCENARIO(a_new_leader_ends_the_wait_for_a_scale_down)
+{
+    lose_a_replica_while_it_is_absent();
+    hand_over_after(30);
+    assert_null(strstr(events(), "keeps the Namespace as an owner"));
+    run_for(400);
+    assert_true(is_retained(1));
+    assert_contains(events(), "keeps the Namespace as an owner");
+}
+
 SCENARIO(after_the_resize_a_scale_down_deletes_pvcs_again)
 {
     delete_pvcs_when_scaled();
@@ -1026,6 +1074,10 @@ int main(void)
         sizes_test(pvc_names_that_two_statefulsets_share_are_refused),
         sizes_test(a_restarted_controller_continues_the_same_operation),
         sizes_test(a_leader_with_another_journal_recreates_the_set_at_once),
+        sizes_test(the_quiet_time_ends_under_a_new_leader),
+        sizes_test(a_new_leader_reports_a_silent_storage_driver),
+        sizes_test(a_new_leader_reports_a_statefulset_that_stays_terminating),
+        sizes_test(a_new_leader_ends_the_wait_for_a_scale_down),
         sizes_test(slow_admission_only_delays_a_resize),
         sizes_test(a_leader_with_another_journal_blocks_a_delete_that_may_still_arrive),
         sizes_test(a_statefulset_that_was_deployed_in_the_gap_is_left_alone),

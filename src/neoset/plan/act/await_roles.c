@@ -42,9 +42,9 @@ static void await_labels(struct plan *plan, const struct slot *next)
 {
     const char *reason = plan_role_problem(plan);
     bool has_too_many = str_equal(reason, NEOSET_TOO_MANY_PRIMARIES);
-    if (!plan_await(plan, WAIT_PRIMARY, PRIMARY_GRACE_US,
-                    has_too_many ? "until there are fewer primaries"
-                                 : "until there is a primary and a replica")) {
+    const char *until =
+        has_too_many ? "until there are fewer primaries" : "until there is a primary and a replica";
+    if (!plan_await(plan, WAIT_PRIMARY, PRIMARY_GRACE_US, until) && !plan_shows_stall(plan, reason)) {
         plan_report_as(plan, MESSAGE_WAITING, reason, "%s will be updated once %s the primary's selector %s.",
                        next->pod->name,
                        has_too_many               ? "fewer pods match"

@@ -153,8 +153,8 @@ static bool is_due_for_downtime(const struct plan *plan, const struct slot *slot
  * which rollout.c chooses no pod, so that its timeout does not start again. */
 static const struct slot *find_waiting(const struct plan *plan)
 {
-    bool is_waiting =
-        plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, 0, NULL) && !plan->spec->pause;
+    bool is_waiting = plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, 0, NULL) ||
+                      plan_shows_stall(plan, NEOSET_DISRUPTION_BUDGET);
     const struct slot *selected = NULL;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
@@ -162,7 +162,7 @@ static const struct slot *find_waiting(const struct plan *plan)
             continue;
         if (slot->wants_reservation)
             return slot;
-        if (is_waiting && !selected && is_due_for_downtime(plan, slot))
+        if (is_waiting && !plan->spec->pause && !selected && is_due_for_downtime(plan, slot))
             selected = slot;
     }
     return selected;
@@ -175,7 +175,8 @@ static void wait_for_budget(struct plan *plan, const struct slot *slot, const ch
     (void)plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, limit_us, &view);
     CLEANUP_FREE char *reason =
         xasprintf("until the PodDisruptionBudget %s allows a disruption", plan->set->budget);
-    bool is_late = plan_await(plan, WAIT_BUDGET, limit_us, reason) || is_lasting;
+    bool is_late = plan_await(plan, WAIT_BUDGET, limit_us, reason) || is_lasting ||
+                   plan_shows_stall(plan, NEOSET_DISRUPTION_BUDGET);
     plan_report_as(plan, is_late ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_DISRUPTION_BUDGET,
                    "%s is not updated: %s", slot->pod->name, obstacle);
     if (is_late)

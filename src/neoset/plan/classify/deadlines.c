@@ -76,18 +76,13 @@ static bool is_recovering(const struct slot *slot)
 }
 
 /* is_shown_failed: skips the grace that the journal gives every wait after a controller start. */
-static bool is_expired(struct plan *plan, const struct slot *slot, bool is_shown_failed)
+static bool is_expired(const struct plan *plan, const struct slot *slot, bool is_shown_failed)
 {
     struct neoset_wait_view view;
     int64_t limit_us = wait_ready_limit_us(plan->spec, slot->pod);
     if (!plan_find_wait(plan, WAIT_READY, KUBE_POD, slot->pod->name, limit_us, &view))
         return false;
-    if (view.expired || (is_shown_failed && view.spent_us >= limit_us))
-        return !is_nearly_done(slot);
-    /* A wait that is on hold resumes after this reconcile, unless it is still suspended. */
-    if (!view.held || !is_suspended(plan, slot))
-        plan_requeue_for_wait(plan, &view, limit_us);
-    return false;
+    return (view.expired || (is_shown_failed && view.spent_us >= limit_us)) && !is_nearly_done(slot);
 }
 
 enum deadline {

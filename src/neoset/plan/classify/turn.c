@@ -125,9 +125,9 @@ static void await(struct plan *plan, struct turn turn, const char *text, bool is
                                                   .resource = KUBE_NEOSET,
                                                   .name = plan->set->name,
                                                   .reason = reason});
-    else if (is_stored) /* a new leader gives each wait more time, which must not end a stall */
+    else if (is_stored)
         is_stalled = plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason) ||
-                     plan->set->shows_turn_stall;
+                     plan_shows_stall(plan, NEOSET_AWAITING_TURN);
     if (is_stalled)
         plan_report_as(plan, MESSAGE_BLOCKED, NEOSET_AWAITING_TURN,
                        "updateStrategy.order holds the update: %s. To update %s anyway, even if the release "

@@ -45,8 +45,7 @@ void plan_observe_resize(struct plan *plan, struct slot *slot)
         slot->resize_is_late = true;
     } else if (view.expired) {
         slot->resize.state = RESIZE_FAILED;
-    } else if (!plan->spec->pause && !slot_lost_node(slot)) {
-        plan_requeue_for_wait(plan, &view,
-                              may_be_done ? CPU_LIMIT_REPORTED_US : plan_resize_limit_us(plan, slot));
+    } else if (may_be_done && !plan->spec->pause && !slot_lost_node(slot)) {
+        plan_requeue_for_wait(plan, &view, CPU_LIMIT_REPORTED_US);
     }
 }

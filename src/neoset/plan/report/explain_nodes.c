@@ -9,6 +9,8 @@
  * must not set Stalled: clients that use kstatus give up as soon as they see that. seen may be NULL. */
 static bool has_lasted(struct plan *plan, const struct cached_pod *pod, const struct pod_observation *seen)
 {
+    if (plan_shows_stall(plan, NEOSET_NODE_LOST))
+        return true;
     int64_t timeout_us = plan->spec->readiness_timeout_seconds * US_PER_S;
     if (!seen || seen->not_ready_boot_us == NEOSET_NEVER)
         return plan_has_passed(plan, (pod->deleting ? pod->deletion_us : pod->ready_changed_us) + timeout_us);

@@ -7,7 +7,7 @@
 
 /* conditions.c */
 /* Keeps a rejected pod write in the status while its retry is in flight. */
-void plan_keep_rejection(struct plan *plan);
+void plan_keep_stall(struct plan *plan);
 cJSON *plan_conditions(struct plan *plan);
 
 /* drift.c */
