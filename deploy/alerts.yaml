@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Prometheus alert rules; see docs/monitoring.md. Object alerts drop the instance label, so a failover keeps their identity.
+# Prometheus alert rules; see docs/monitoring.md.
 groups:
   - name: neoset-controller
     rules:
@@ -87,33 +87,64 @@ groups:
         annotations:
           summary: Controller {{ $labels.instance }} keeps failing to list or watch.
           runbook: Its log names the resource. Apply the missing CRD or RBAC rule, or check the API server.
-  - name: neosets
+  # One group, because the recording rules must be evaluated just before the alerts.
+  - name: neoset-workloads
     rules:
+      # Only the leader reports an object. These were reported lately by a replica that has since lost or gained the lead.
+      - record: neoset:objects_in_failover
+        expr: >-
+          group by (namespace, name) (
+          last_over_time({__name__=~"neoset_(set|release)_stalled|neoset_statefulset_volume_state"}[3m])
+          unless on (instance) (neoset_leading == 1 unless changes(neoset_epoch[3m]) > 0))
+      # Each alert ends with its series of this rule, so that it does not start anew. A pending alert lasts until the new leader
+      # reports the object. A firing alert lasts through the failover, while the new leader confirms the cause.
+      - record: neoset:alerts_in_failover
+        expr: >-
+          group by (alertname, namespace, name, kind, component, cronjob) (
+          ALERTS{alertstate="firing"} or ALERTS unless on (namespace, name)
+          {__name__=~"neoset_(set|release)_stalled|neoset_statefulset_volume_state"})
+          and on (namespace, name) neoset:objects_in_failover
       - alert: NeoSetDown
         expr: >-
           max by (namespace, name) (neoset_set_replicas_ready) == 0
           and max by (namespace, name) (neoset_set_replicas_desired) > 0
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetDown"}
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has no Ready pod.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
+      - alert: NeoSetMajorityDown
+        expr: >-
+          max by (namespace, name) (neoset_set_majority_lost) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetMajorityDown"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Half or more of the pods of NeoSet {{ $labels.namespace }}/{{ $labels.name }} are not Ready, so its database may have no quorum.
+          runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
       - alert: NeoSetNoPrimary
-        expr: max by (namespace, name) (neoset_set_primary_missing) == 1
+        expr: >-
+          max by (namespace, name) (neoset_set_primary_missing) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetNoPrimary"}
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has no Ready primary.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
       - alert: NeoSetTooManyPrimaries
-        expr: max by (namespace, name) (neoset_set_excess_primaries) > 0
+        expr: >-
+          max by (namespace, name) (neoset_set_excess_primaries) > 0
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetTooManyPrimaries"}
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has more Ready primaries than primary.count, so writes can be lost.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
       - alert: NeoSetStalled
-        expr: max by (namespace, name) (neoset_set_stalled) == 1
+        expr: >-
+          max by (namespace, name) (neoset_set_stalled) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetStalled"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -123,6 +154,7 @@ groups:
         expr: >-
           max by (namespace, name) (neoset_set_replicas_desired - neoset_set_replicas_ready) > 0
           unless max by (namespace, name) (changes(neoset_set_replicas_updated[10m])) > 0
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetReplicasNotReady"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -132,45 +164,52 @@ groups:
         expr: >-
           max by (namespace, name) (neoset_set_rollout_age_seconds * neoset_set_progressing) > 3600
           unless max by (namespace, name) (neoset_set_awaiting_turn) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetRolloutSlow"}
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: A rollout of NeoSet {{ $labels.namespace }}/{{ $labels.name }} has lasted over an hour.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}` to see what it waits for.
       - alert: NeoSetVolumesNotExpanded
-        expr: max by (namespace, name) (neoset_set_volume_state{state!~"AsLargeAsDeclared|Unverified|ShrinkRefused"})
+        expr: >-
+          max by (namespace, name) (neoset_set_volume_state{state!~"AsLargeAsDeclared|Unverified|ShrinkRefused"})
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetVolumesNotExpanded"}
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: The volumes of NeoSet {{ $labels.namespace }}/{{ $labels.name }} do not have their requested size.
           runbook: Run `kubectl -n {{ $labels.namespace }} describe neoset {{ $labels.name }}`, then describe the PVC that it names.
-  - name: statefulsets
-    rules:
       - alert: StatefulSetVolumesNotExpanded
-        expr: max by (namespace, name) (neoset_statefulset_volume_state{state!="AsLargeAsDeclared"})
+        expr: >-
+          max by (namespace, name) (neoset_statefulset_volume_state{state!="AsLargeAsDeclared"})
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="StatefulSetVolumesNotExpanded"}
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: The volumes of StatefulSet {{ $labels.namespace }}/{{ $labels.name }} do not have the size that was deployed, or it is stuck terminating.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why statefulset/{{ $labels.name }}`, then describe the PVC that it names.
-  - name: gitlabcores
-    rules:
       - alert: GitLabCoreStalled
-        expr: max by (namespace, name) (neoset_release_stalled) == 1
+        expr: >-
+          max by (namespace, name) (neoset_release_stalled) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreStalled"}
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: GitLabCore {{ $labels.namespace }}/{{ $labels.name }} cannot make progress.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` and follow its advice.
       - alert: GitLabCoreComponentDown
-        expr: max by (namespace, name, kind, component) (neoset_release_component_down) == 1
+        expr: >-
+          max by (namespace, name, kind, component) (neoset_release_component_down) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreComponentDown"}
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.component }} of GitLabCore {{ $labels.namespace }}/{{ $labels.name }} has lost Ready replicas."
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` to see the cause.
       - alert: GitLabCoreCronJobFailed
-        expr: max by (namespace, name, cronjob) (neoset_release_cronjob_failed) == 1
+        expr: >-
+          max by (namespace, name, cronjob) (neoset_release_cronjob_failed) == 1
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreCronJobFailed"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -180,20 +219,25 @@ groups:
         expr: >-
           max by (namespace, name) (neoset_release_replicas_desired - neoset_release_replicas_ready) > 0
           unless max by (namespace, name) (changes(neoset_release_replicas_updated[10m])) > 0
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreReplicasNotReady"}
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: GitLabCore {{ $labels.namespace }}/{{ $labels.name }} has pods that are not Ready.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}`, then describe the pods.
       - alert: GitLabCoreRolloutSlow
-        expr: max by (namespace, name) (neoset_release_rollout_age_seconds * neoset_release_progressing) > 14400
+        expr: >-
+          max by (namespace, name) (neoset_release_rollout_age_seconds * neoset_release_progressing) > 14400
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreRolloutSlow"}
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: A rollout of GitLabCore {{ $labels.namespace }}/{{ $labels.name }} has lasted over four hours.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` to see what it waits for.
       - alert: GitLabCoreVolumesNotExpanded
-        expr: max by (namespace, name) (neoset_release_volume_state{state!="Idle"})
+        expr: >-
+          max by (namespace, name) (neoset_release_volume_state{state!="Idle"})
+          or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreVolumesNotExpanded"}
         for: 30m
         labels: {severity: warning}
         annotations:

@@ -202,6 +202,19 @@ tests:
               runbook: Run `neosetctl -n shop why db`, then check the database and the pods' labels.
   - interval: 1m
     input_series:
+      - {series: 'neoset_set_majority_lost{namespace="shop",name="db"}', values: 0x20 1 1 0x6 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetMajorityDown, eval_time: 23m, exp_alerts: []}
+      - {alertname: NeoSetMajorityDown, eval_time: 31m, exp_alerts: []}
+      - alertname: NeoSetMajorityDown
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, name: db}
+            exp_annotations:
+              summary: Half or more of the pods of NeoSet shop/db are not Ready, so its database may have no quorum.
+              runbook: Run `neosetctl -n shop why db`, then describe the pods.
+  - interval: 1m
+    input_series:
       - {series: 'neoset_set_stalled{namespace="shop",name="db"}', values: 0x29 1x40}
     alert_rule_test:
       - {alertname: NeoSetStalled, eval_time: 34m, exp_alerts: []}
