@@ -11,9 +11,9 @@ kill_controller
 set_image db app:v2
 for edge in intent-commit:advance send:advance answer:gate send:update-in-place answer:update-in-place outcome:update-in-place \
     answer:gate done:advance; do
+    And "it dies at $edge"
     start_controller "$edge"
-    pause_for 4
-    kill_controller
+    await_crash 120
 done
 start_controller
 Then the rollout completes, each container restarted once

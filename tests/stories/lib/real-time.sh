@@ -46,6 +46,14 @@ kill_controller() {
     { wait "$controller" || true; } 2>/dev/null
     controller='' # another process can get its pid
 }
+controller_has_ended() { ! controller_lives; }
+await_crash() { # SECONDS: until the controller has killed itself at its crash point
+    local code=0
+    wait_until "$1" controller_has_ended
+    { wait "$controller" || code=$?; } 2>/dev/null
+    controller=''
+    [ "$code" -eq 137 ] || fail "the controller ended with $code, and not at its crash point"
+}
 # It names its run when it has its handler for TERM. The log is that of all its lives.
 controller_began_or_ended() {
     grep -q ', run ' < <(tail -c "+$((log_bytes_before + 1))" "$folder/controller.log") || ! controller_lives
