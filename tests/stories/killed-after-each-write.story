@@ -20,3 +20,8 @@ Then the rollout completes, each container restarted once
 wait_until 120 completed db
 assert uids_are db "$uids"
 assert restarts_are db 1 1 1
+And the journal calls each write applied that the server accepted, also if its response was never read
+applied_are() { is "$2" "$("$build/neoset-audit" export steps --journal "$journal" -o jsonl |
+    gojq -s --arg action "$1" 'map(select(.action == $action and .outcome == "applied")) | length')"; }
+wait_until applied_are update-in-place 3
+wait_until applied_are gate 9
