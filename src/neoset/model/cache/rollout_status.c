@@ -25,13 +25,6 @@ static const struct field {
     for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++)
 #define VALUE(type, rollout, field) (*(ROLLOUT_TYPE_##type *)(void *)((char *)(rollout) + (field)->offset))
 
-static bool is_optional(const struct field *field)
-{
-    return strstr("gatedOrdinals scaledAwayOrdinals ownRevisions previousStart coldStart revisionReusedTime "
-                  "postponedUnder sharedChanges",
-                  field->key);
-}
-
 static cJSON *copy_object(const cJSON *node)
 {
     return cJSON_IsObject(node) ? json_copy(node) : NULL;
@@ -47,7 +40,7 @@ void rollout_status_read(struct rollout_status *ret, const cJSON *status)
         else if (field->type == FIELD_FLAG)
             VALUE(FLAG, ret, field) = json_bool_or(status, field->key, false);
         else if (field->type == FIELD_NUMBER)
-            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, is_optional(field) ? -1 : 0);
+            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, 0);
         else if (field->type == FIELD_REVISIONS)
             own_revisions_read(&VALUE(REVISIONS, ret, field), json_get(status, field->key));
         else if (field->type == FIELD_OBJECT)
@@ -58,6 +51,7 @@ void rollout_status_read(struct rollout_status *ret, const cJSON *status)
             ordinals_read(&VALUE(ORDINALS, ret, field), json_get(status, field->key));
     }
     ret->present = ret->update_revision != NULL;
+    ret->previous_start = object_read_int(status, "previousStart", 0, -1);
     /* Without currentPartition, no pod may be updated. */
     ret->current_partition = object_read_int(status, "currentPartition", 0, INT32_MAX);
     /* An older status lacks gatedOrdinals, so no selected pod is known to have been Ready before its update.
@@ -83,6 +77,15 @@ void rollout_status_copy(struct rollout_status *to, const struct rollout_status 
     }
 }
 
+/* Only the selected pods of gatedOrdinals are stored. */
+static bool is_gated_equal(const struct rollout_status *a, const struct rollout_status *b)
+{
+    for (size_t i = 0; i < a->selected.count; i++)
+        if (ordinals_has(&a->gated, a->selected.items[i]) != ordinals_has(&b->gated, a->selected.items[i]))
+            return false;
+    return true;
+}
+
 static bool is_equal(const struct field *field, const struct rollout_status *a,
                      const struct rollout_status *b)
 {
@@ -97,28 +100,29 @@ static bool is_equal(const struct field *field, const struct rollout_status *a,
     if (field->type == FIELD_OBJECT)
         return VALUE(OBJECT, a, field) == VALUE(OBJECT, b, field) ||
                cJSON_Compare(VALUE(OBJECT, a, field), VALUE(OBJECT, b, field), true);
+    if (field->type == FIELD_REVISIONS)
+        return own_revisions_within(&a->own, &b->own) && own_revisions_within(&b->own, &a->own);
+    if (&VALUE(ORDINALS, a, field) == &a->gated)
+        return is_gated_equal(a, b);
     return ordinals_equal(&VALUE(ORDINALS, a, field), &VALUE(ORDINALS, b, field));
+}
+
+/* These changes are not worth a write of their own, so they go with the next one. Decisions are safe without
+ * previousStart, and ignore a revisionReusedTime that the ControllerRevision has recorded. */
+static bool can_wait(const struct field *field, const struct rollout_status *a,
+                     const struct rollout_status *b)
+{
+    if (field->offset == offsetof(struct rollout_status, previous_start))
+        return a->previous_start < 0;
+    return field->offset == offsetof(struct rollout_status, reused_time) && !b->reused_time;
 }
 
 const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b)
 {
     FOR_EACH_FIELD (field)
-        if (!is_optional(field) && !is_equal(field, a, b))
+        if (!is_equal(field, a, b) && !can_wait(field, a, b))
             return field->key;
-    /* An older CRD prunes the optional fields, so adding one is no difference: the write would repeat for
-     * ever. But a CRD that has stored previousStart also stores a new entry of ownRevisions. */
-    if (!own_revisions_within(&a->own, &b->own) ||
-        (a->previous_start >= 0 && !own_revisions_within(&b->own, &a->own)))
-        return "ownRevisions";
-    if (a->previous_start >= 0 && a->previous_start != b->previous_start)
-        return "previousStart";
-    if (a->cold_start && !str_equal(a->cold_start, b->cold_start))
-        return "coldStart";
-    /* Likewise, a CRD that has stored coldStart also stores sharedChanges. */
-    bool has_shared_changes = a->shared_changes || b->shared_changes;
-    if (a->cold_start && has_shared_changes && !cJSON_Compare(a->shared_changes, b->shared_changes, true))
-        return "sharedChanges";
-    return a->scaled_away.count > b->scaled_away.count ? "scaledAwayOrdinals" : NULL;
+    return NULL;
 }
 
 bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b)
@@ -139,10 +143,12 @@ static bool is_absent(const struct rollout_status *rollout, const struct field *
 {
     if (field->type == FIELD_OBJECT)
         return !VALUE(OBJECT, rollout, field);
-    if (!is_optional(field))
-        return false;
-    if (field->type == FIELD_TEXT)
-        return !VALUE(TEXT, rollout, field);
+    if (field->type == FIELD_TEXT) {
+        char *const *text = &VALUE(TEXT, rollout, field);
+        bool may_be_absent = text == &rollout->cold_start || text == &rollout->reused_time ||
+                             text == &rollout->postponed_under;
+        return may_be_absent && !*text;
+    }
     return field->type == FIELD_NUMBER && VALUE(NUMBER, rollout, field) < 0;
 }
 
