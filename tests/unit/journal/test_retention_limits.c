@@ -363,7 +363,7 @@ static void damage_that_retention_meets_at_the_start_is_not_fatal(void **state)
     journal_fixture_stop(&scene->fixture);
     swap_page(scene, find_leaf(scene, "operation", 0), bytes);
     start(scene, 400 * DAY_US);
-    assert_int_equal(scene->warnings.count, 1); /* a short command ends before the worker has run */
+    assert_true(metrics(scene).is_damaged); /* a short command ends before the worker has run */
     expect_work_goes_on_beside_damage(scene);
     assert_int_equal(scene->warnings.count, 1);
 }

@@ -42,7 +42,7 @@ static void test_command_line(UNUSED void **state)
     assert_string_equal(reply("command"),
                         "helm template main /state/archives/gitlab-9.8.4.tgz --namespace team --kube-version "
                         "1.36.3 --skip-tests --values - --api-versions=v1,v1/Pod ");
-    assert_string_equal(reply("input"), "{\"a\":\"\\u0085\"}\n");
+    assert_string_equal(reply("input"), "{\"a\":\"\\u0085\"}");
     CLEANUP_BUF struct buf kinds = BUF_INIT(200000);
     while (buf_add_text(&kinds, "example.com/v1/Kind,") == 0)
         scene.request.api_versions = buf_text(&kinds);

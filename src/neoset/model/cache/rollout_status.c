@@ -108,7 +108,7 @@ static bool is_equal(const struct field *field, const struct rollout_status *a,
 }
 
 /* These changes are not worth a write of their own, so they go with the next one. Decisions are safe without
- * previousStart, and ignore a revisionReusedTime that the ControllerRevision has recorded. */
+ * previousStart, and with a revisionReusedTime that the ControllerRevision has recorded too. */
 static bool can_wait(const struct field *field, const struct rollout_status *a,
                      const struct rollout_status *b)
 {
