@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Roles for the users of neosetctl. Bind them in one namespace:
+#
+#   kubectl apply -f roles.yaml
+#   kubectl -n shop create rolebinding ci --clusterrole neoset-ci --serviceaccount shop:ci
+#   kubectl -n shop create rolebinding on-call --clusterrole neoset-on-call --group on-call
+#
+# Whoever may write a NeoSet can run any pod in its namespace, and so read every Secret there.
+
+# To deploy, wait and roll back: apply, set image, restart, status, history and undo.
+# Add get, create and patch on the other kinds in your manifests. Helm also keeps its releases in Secrets.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-ci
+rules:
+  - apiGroups: [apps.neo.io]
+    resources: [neosets]
+    verbs: [get, list, watch, create, patch]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+---
+# The same, and why, pause, resume and resize expand.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-on-call
+rules:
+  - apiGroups: [apps.neo.io]
+    resources: [neosets]
+    verbs: [get, list, watch, create, patch]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list, watch]
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  # What why reads, and the logs that it sends you to.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [get]
+  # For resize expand. An expansion cannot be undone, so limit it with a ResourceQuota.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get, list, patch]
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
