@@ -1040,20 +1040,6 @@ SCENARIO(a_clock_that_is_ahead_invents_no_downtime)
     expect_true_downtime_with_clock_ahead(600);
 }
 
-/* Without the gate, only the states have the whole outage. */
-SCENARIO(a_short_list_has_the_corrected_times_despite_a_wrong_clock)
-{
-    INSTALL(.replicas = 2, .is_neoset = true, .lacks_gate = true);
-    day_wait(day, 700);
-    set_clock_ahead(3 * 3600);
-    day_wait(day, 30);
-    deploy("v2", 700);
-    reading.filter.kind = "rollout";
-    const char *all = run("list", SHEET_JSONL);
-    reading.filter.limit = 1;
-    assert_string_equal(run("list", SHEET_JSONL), all);
-}
-
 SCENARIO(a_clock_that_is_behind_counts_each_outage_once)
 {
     expect_true_downtime_with_clock_ahead(-600);
@@ -1139,7 +1125,6 @@ int main(void)
         TEST_BOTH_KINDS(each_figure_of_a_lost_node_is_a_lower_bound),
         TEST(a_repair_counts_a_corrected_outage_once),
         TEST(a_clock_that_is_ahead_invents_no_downtime),
-        TEST(a_short_list_has_the_corrected_times_despite_a_wrong_clock),
         TEST(a_clock_that_is_behind_counts_each_outage_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

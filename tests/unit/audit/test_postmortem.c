@@ -1438,6 +1438,37 @@ static void serve_one_pod(struct history *history)
     observe(history, "member", RUNS("a", "db:1", "") READY ",'found':true", 100);
 }
 
+/* The outage's notes say 5 s, and the states 20 s. Both have the API server's times. */
+static void expect_corrected_short_list(struct history *history, const char *kind, int64_t clock_ahead_s)
+{
+    serve_one_pod(history);
+    int64_t down_us = now(history);
+    pass(history, clock_ahead_s);
+    int64_t operation = begin(history, kind, "helm", "db:2");
+    CLEANUP_FREE char *is_down = xasprintf(RUNS("a", "db:1", "") ",'since_us':@%" PRId64, clock_ahead_s);
+    CLEANUP_FREE char *is_up = xasprintf("%s" READY, is_down);
+    observe(history, "member", is_down, 20);
+    observe(history, "member", is_up, 0);
+    up(history, operation, "db-0", down_us, 5);
+    history_end(history, operation, "completed", NULL);
+    open_for_reading(history, NULL);
+    history->audit.look.format = SHEET_JSONL;
+    for (int64_t limit = 0; limit <= 1; limit++) {
+        assert_int_equal(audit_list(&history->audit, &(struct audit_filter){.limit = limit}, NULL), 0);
+        EXPECT(history_take(history), "\"outage_s\":20.0");
+    }
+}
+
+static void a_short_list_has_the_corrected_outage_despite_a_wrong_clock(void **state)
+{
+    expect_corrected_short_list(*state, "rollout", 10800);
+}
+
+static void a_short_list_has_the_corrected_outage_of_any_operation(void **state)
+{
+    expect_corrected_short_list(*state, "resize", 0);
+}
+
 /* The leader goes on for 300 s and this many entries more than its journal has. */
 static void restore(struct history *history, int64_t lost_entries)
 {
@@ -2429,6 +2460,8 @@ int main(void)
         TEST(a_namespace_opens_with_its_downtime),
         TEST(a_failed_write_that_only_saves_time_is_no_problem),
         TEST(a_rollout_says_why_it_went_on_with_new_pods),
+        TEST(a_short_list_has_the_corrected_outage_despite_a_wrong_clock),
+        TEST(a_short_list_has_the_corrected_outage_of_any_operation),
         TEST(a_refused_replica_is_time_below_the_desired_count),
         TEST(a_new_set_has_no_ready_pod_only_if_its_first_replica_fails),
         TEST(pods_that_never_became_ready_are_downtime),
