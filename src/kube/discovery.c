@@ -11,6 +11,13 @@ struct kube_discovery {
     void *context;
 };
 
+int kube_version_minor(const cJSON *version)
+{
+    /* Managed clusters append a "+". */
+    const char *text = json_str(version, "minor");
+    return text ? (int)MIN(strtoul(text, NULL, 10), (unsigned long)INT16_MAX) : 0;
+}
+
 char *kube_discovery_path(const char *api_version)
 {
     const char *slash = strchr(api_version, '/');

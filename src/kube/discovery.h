@@ -10,6 +10,8 @@ char *kube_discovery_path(const char *api_version);
 /* Finds a kind in the response from that path. Errors: NOT_FOUND; TOO_LARGE as for kube_resource_intern(). */
 int kube_discovery_find(const cJSON *list, const char *api_version, const char *kind,
                         enum kube_resource *ret);
+/* From the response of /version: 37 for Kubernetes 1.37, or 0 if it does not say. */
+int kube_version_minor(const cJSON *version);
 
 enum kube_served {
     KUBE_SERVED,

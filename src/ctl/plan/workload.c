@@ -8,6 +8,7 @@
 #include "ctl/any_object.h"
 #include "ctl/replace/rules.h"
 #include "kube/diff.h"
+#include "kube/discovery.h"
 #include "kube/response.h"
 #include "neoset/model/rules/defaults.h"
 #include "observer/warnings.h"
@@ -107,6 +108,17 @@ const cJSON *workload_read_quotas(struct workload *workload)
         ctl_list(workload->server, KUBE_QUOTA, namespace, NULL, "ResourceQuotas", &items, NULL) == 0)
         json_add_item(workload->shared->lists, key, items);
     return items;
+}
+
+static int read_server_minor(struct workload *workload)
+{
+    struct plan_shared *shared = workload->shared;
+    CLEANUP_JSON cJSON *version = NULL;
+    if (shared->server_minor == 0 &&
+        ctl_get(workload->server, "/version", "the version", &version, NULL) == 0)
+        shared->server_minor = kube_version_minor(version);
+    workload->forecast->is_unchecked |= shared->server_minor == 0;
+    return shared->server_minor;
 }
 
 /* --- dry runs ------------------------------------------------------------------------------------------- */
@@ -388,8 +400,10 @@ static void add_rows(struct workload *workload)
     if (!workload->live)
         forecast_add(forecast, FORECAST_CREATE, NULL, "created");
     if (is_statefulset(workload)) {
-        if (workload->live)
+        if (workload->live) {
+            input->server_minor = read_server_minor(workload);
             workload_add_statefulset_volumes(workload);
+        }
         if (!forecast_has(forecast, FORECAST_REFUSED))
             forecast_statefulset_pods(input, forecast);
     } else {

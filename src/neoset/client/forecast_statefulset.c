@@ -99,14 +99,18 @@ static cJSON *template_of(const struct forecast_input *input, const char *revisi
     return template;
 }
 
+static const cJSON *rolling_update(const cJSON *object)
+{
+    return json_path(object, "spec", "updateStrategy", "rollingUpdate", NULL);
+}
+
 /* The current revision if a new pod at this index starts on it; NULL if it gets the new template. Without
  * rollingUpdate, Kubernetes takes status.currentReplicas for the partition here. */
 static const char *start_revision(const struct statefulset *set, int index)
 {
-    const cJSON *strategy = json_path(set->input->object, "spec", "updateStrategy", NULL);
     const cJSON *status = json_get(set->input->live, "status");
     int64_t partition = set->spec.strategy == NEOSET_ON_DELETE ? 0 : set->spec.partition;
-    if (set->spec.strategy == NEOSET_ROLLING_UPDATE && !cJSON_IsObject(json_get(strategy, "rollingUpdate")))
+    if (set->spec.strategy == NEOSET_ROLLING_UPDATE && !cJSON_IsObject(rolling_update(set->input->object)))
         partition = json_int64_or(status, "currentReplicas", 0);
     return index < partition ? json_str(status, "currentRevision") : NULL;
 }
@@ -191,34 +195,87 @@ static void add_deletions(struct statefulset *set)
 
 /* --- updates -------------------------------------------------------------------------------------------- */
 
-/* How many pods are recreated at a time. With the feature gate, every pod that is not Ready counts. */
+/* With the feature gate, Parallel first deletes every outdated pod that is not Ready, whatever maxUnavailable
+ * is. Before Kubernetes 1.37 it waits for them. */
+static bool goes_first(struct statefulset *set, int index)
+{
+    return set->counts_unavailable && set->input->server_minor >= 37 &&
+           set->spec.management == NEOSET_PARALLEL && set->spec.strategy == NEOSET_ROLLING_UPDATE &&
+           index >= set->spec.partition && stays_unready(set->desired[index]) && *change_at(set, index);
+}
+
+/* Without rollingUpdate, a deleted pod returns on the current revision if more pods than its index still have
+ * that revision. It is then outdated and not Ready, so Kubernetes deletes it again. */
+static bool returns_outdated(struct statefulset *set, int index)
+{
+    if (cJSON_IsObject(rolling_update(set->input->object)))
+        return false;
+    const char *current = json_path_str(set->input->live, "status", "currentRevision", NULL);
+    int staying = 0;
+    for (int other = 0; other < set->spec.replicas; other++)
+        staying += set->desired[other] && !goes_first(set, other) &&
+                   str_equal(kube_object_label(set->desired[other], KUBE_REVISION_LABEL), current);
+    return index < staying;
+}
+
+/* How many pods are recreated at a time. With the feature gate, every pod that stays unready counts. */
 static int find_batch_size(struct statefulset *set)
 {
     int room = set->counts_unavailable ? set->spec.max_unavailable : 1;
-    for (int index = 0; set->counts_unavailable && !set->awaited && index < set->spec.replicas; index++)
-        if (stays_unready(set->desired[index]) && --room == 0)
+    for (int index = 0; set->counts_unavailable && !set->awaited && index < set->spec.replicas; index++) {
+        bool is_repaired = goes_first(set, index) && !returns_outdated(set, index);
+        if (stays_unready(set->desired[index]) && !is_repaired && --room == 0)
             set->awaited = set->desired[index];
+    }
     return room;
+}
+
+/* NULL if the spec holds the update back. */
+static struct forecast_row *add_update(struct statefulset *set, int index)
+{
+    CLEANUP_FREE char *name = pod_name(set, set->spec.start + index);
+    struct forecast_row *row =
+        forecast_add(set->forecast, FORECAST_RECREATE, name, "%s", change_at(set, index));
+    set->new_index = index;
+    if (forecast_hold_by_spec(row, &set->spec, index < set->spec.partition))
+        return NULL;
+    set->replaced = set->replaced ? set->replaced : set->desired[index];
+    return row;
+}
+
+/* Returns how many there are. */
+static int add_first_updates(struct statefulset *set)
+{
+    int count = 0;
+    for (int index = set->spec.replicas; index-- > 0;) {
+        struct forecast_row *row = goes_first(set, index) ? add_update(set, index) : NULL;
+        if (!row)
+            continue;
+        row->batch = 1;
+        forecast_note(row, "not Ready, so it goes first");
+        if (returns_outdated(set, index))
+            forecast_note(row, "Kubernetes keeps recreating it from the old template, until you set "
+                               "updateStrategy.rollingUpdate.partition to 0");
+        count++;
+    }
+    return count;
 }
 
 static void add_updates(struct statefulset *set)
 {
-    int started = 0, batch_size = find_batch_size(set);
+    int batch_size = find_batch_size(set), first_count = add_first_updates(set);
+    int started = MIN(first_count, batch_size);
     for (int index = set->spec.replicas; index-- > 0;) {
         const cJSON *pod = set->desired[index];
-        const char *change = change_at(set, index);
-        if (!*change) {
+        if (!*change_at(set, index)) {
             /* Without the feature gate, Parallel waits only for the pods that it has passed. */
             if (!set->awaited && !set->counts_unavailable && stays_unready(pod))
                 set->awaited = pod;
             continue;
         }
-        CLEANUP_FREE char *name = pod_name(set, set->spec.start + index);
-        struct forecast_row *row = forecast_add(set->forecast, FORECAST_RECREATE, name, "%s", change);
-        set->new_index = index;
-        if (forecast_hold_by_spec(row, &set->spec, index < set->spec.partition))
+        struct forecast_row *row = goes_first(set, index) ? NULL : add_update(set, index);
+        if (!row)
             continue;
-        set->replaced = set->replaced ? set->replaced : pod;
         if (set->stops_all) {
             row->batch = 1;
             forecast_note(row, "all pods stop before the new ones start");
@@ -292,11 +349,34 @@ static void check_new_pod(const struct statefulset *set)
 
 /* --- the StatefulSet ------------------------------------------------------------------------------------ */
 
-/* The API server stores maxUnavailable only if the feature gate is on. */
+static void gate_answered(void *context, const struct kube_answer *response)
+{
+    if (response->outcome == KUBE_OK)
+        *(bool *)context = json_get(rolling_update(response->body), "maxUnavailable") != NULL;
+}
+
+/* The API server fills in rollingUpdate.maxUnavailable only if the feature gate is on. Many charts set only
+ * the type, so a dry run adds rollingUpdate. Failing that, the gate has its default. */
 static bool counts_unavailable(const struct forecast_input *input)
 {
     const cJSON *stored = input->has_defaults || !input->live ? input->object : input->live;
-    return json_path(stored, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable", NULL) != NULL;
+    if (cJSON_IsObject(rolling_update(stored)))
+        return json_get(rolling_update(stored), "maxUnavailable") != NULL;
+    bool is_on = input->server_minor >= 37;
+    CLEANUP_JSON cJSON *patch = json_new_object();
+    cJSON *strategy = json_add_object(json_add_object(patch, "spec"), "updateStrategy");
+    json_add_str(strategy, "type", "RollingUpdate");
+    json_add_object(strategy, "rollingUpdate");
+    struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
+                                          .method = "PATCH",
+                                          .resource = KUBE_STATEFULSET,
+                                          .namespace = kube_object_namespace(input->live),
+                                          .name = kube_object_name(input->live),
+                                          .content_type = KUBE_MERGE,
+                                          .body = patch};
+    if (input->live && input->dry_run)
+        (void)input->dry_run(input->context, &request, gate_answered, &is_on);
+    return is_on;
 }
 
 void forecast_statefulset_pods(const struct forecast_input *input, struct forecast *forecast)

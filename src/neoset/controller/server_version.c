@@ -3,6 +3,8 @@
  * Reads the API server's version when a plan needs it. */
 #include "neoset/controller/internal.h"
 
+#include "kube/discovery.h"
+
 #define TIMEOUT_US (10 * US_PER_S)
 /* A cluster may be upgraded while the controller runs. */
 #define TRUSTED_US (600 * US_PER_S)
@@ -11,9 +13,7 @@ static void answered(void *context, const struct kube_answer *response)
 {
     struct controller *controller = context;
     controller->server_version.call = NULL;
-    /* Managed clusters append a "+". */
-    const char *text = response->outcome == KUBE_OK ? json_str(response->body, "minor") : NULL;
-    int minor = text ? (int)MIN(strtoul(text, NULL, 10), (unsigned long)INT16_MAX) : 0;
+    int minor = response->outcome == KUBE_OK ? kube_version_minor(response->body) : 0;
     if (minor == controller->server_version.minor)
         return;
     controller->server_version.minor = minor;
