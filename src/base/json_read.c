@@ -180,10 +180,13 @@ static const uint8_t *put_escape(const uint8_t *at, const uint8_t *end, char **t
 __attribute__((noinline)) static char *put_escaped(const uint8_t *at, size_t length, char *to)
 {
     for (const uint8_t *end = at + length; at < end;) {
+        const uint8_t *plain_end = json_plain_end(at, end);
+        to = mempcpy(to, at, (size_t)(plain_end - at));
+        at = plain_end;
+        if (at == end)
+            break;
         if (*at == '\\') {
             at = put_escape(at, end, &to);
-        } else if (*at < 0x80) {
-            *to++ = (char)*at++;
         } else {
             size_t sequence = utf8_sequence_length(at, (size_t)(end - at));
             to = sequence ? mempcpy(to, at, sequence) : mempcpy(to, "?", 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/resource.h"
 
+#include "base/buf.h"
 #include "base/json_lost.h"
 #include "env/url.h"
 
@@ -163,24 +164,22 @@ char *kube_resource_root(enum kube_resource resource)
 /* Appends "/segment". "." and ".." are encoded: path normalization would resolve them, and a DELETE could
  * then reach the namespace instead of an object in it. An empty segment would turn "delete this object" into
  * "delete them all", so it becomes JSON_LOST. */
-static void add_segment(char **path, const char *segment)
+static void add_segment(struct buf *path, const char *segment)
 {
-    if (!segment || !*segment)
-        segment = JSON_LOST;
-    CLEANUP_FREE char *encoded = url_escape(segment);
-    if (strcmp(segment, ".") == 0 || strcmp(segment, "..") == 0) {
-        free(encoded);
-        encoded = xstrdup(segment[1] ? "%2E%2E" : "%2E");
-    }
-    char *longer = xasprintf("%s/%s", *path, encoded);
-    free(*path);
-    *path = longer;
+    CLEANUP_FREE char *encoded = url_escape(segment && *segment ? segment : JSON_LOST);
+    buf_add_char(path, '/');
+    if (str_equal(encoded, ".") || str_equal(encoded, ".."))
+        buf_add_text(path, encoded[1] ? "%2E%2E" : "%2E");
+    else
+        buf_add_text(path, encoded);
 }
 
 char *kube_path(enum kube_resource resource, const char *namespace, const char *name, const char *subresource)
 {
     const struct kube_resource_info *info = kube_resource_info(resource);
-    char *path = kube_resource_root(resource);
+    CLEANUP_FREE char *root = kube_resource_root(resource);
+    struct buf path = BUF_INIT(SIZE_MAX);
+    buf_add_text(&path, root);
     if (info->namespaced && (name || (namespace && *namespace))) {
         add_segment(&path, "namespaces");
         add_segment(&path, namespace);
@@ -190,7 +189,7 @@ char *kube_path(enum kube_resource resource, const char *namespace, const char *
         add_segment(&path, name);
     if (subresource)
         add_segment(&path, subresource);
-    return path;
+    return buf_take(&path);
 }
 
 void kube_path_add_query(char **path, const char *name, const char *value)
