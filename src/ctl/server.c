@@ -220,9 +220,7 @@ static void discovered(void *context, enum kube_served served, const char *sente
 static int explain_unknown(struct ctl_server *server, struct error *own, struct error **err)
 {
     struct question question = {.env = server->env};
-    struct kube_discovery *discovery =
-        kube_discover(server->client, KUBE_NEOSET, server->timeout_us, discovered, &question);
-    ENSURE(discovery);
+    kube_discover(server->client, KUBE_NEOSET, server->timeout_us, discovered, &question);
     while (!question.is_answered)
         env_run(question.env);
     struct error *said = question.result < 0 ? question.err : own;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * One request: how libcurl is set up for it, what its callbacks do, and what the owner is told in the end. */
+#include "base/concat.h"
 #include "base/time_text.h"
 #include "env/real_http.h"
 
@@ -218,8 +219,8 @@ static void set_headers(struct env_http *http, const struct http_request *reques
         }
         typed = typed || strcasecmp(header->name, "Content-Type") == 0;
         /* libcurl's spelling of a header without a value is a semicolon. */
-        CLEANUP_FREE char *line = header->value[0] ? xasprintf("%s: %s", header->name, header->value)
-                                                   : xasprintf("%s;", header->name);
+        CLEANUP_FREE char *line =
+            header->value[0] ? CONCAT(header->name, ": ", header->value) : CONCAT(header->name, ";");
         add_header(http, line);
     }
     add_header(http, "Expect:"); /* never wait for a 100 */
@@ -359,7 +360,7 @@ static void set_url(struct env_http *http, const struct http_request *request)
     if (address->tls && request->pool == HTTP_POOL_REQUEST && strcmp(request->method, "GET") == 0)
         SET(CURLOPT_BUFFERSIZE, get_buffer_bytes);
     http->uses_tls = address->tls;
-    CLEANUP_FREE char *url = xasprintf("%s%s", address->prefix, request->path);
+    CLEANUP_FREE char *url = CONCAT(address->prefix, request->path);
     SET(CURLOPT_URL, url);
 }
 

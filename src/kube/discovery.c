@@ -4,8 +4,6 @@
 #include "env/url.h"
 
 struct kube_discovery {
-    struct kube_client *client;
-    struct kube_call *call;
     enum kube_resource resource;
     kube_discover_done *discovered;
     void *context;
@@ -86,25 +84,14 @@ static void on_discovered(void *context, const struct kube_answer *answer)
     done(done_context, served, sentence);
 }
 
-struct kube_discovery *kube_discover(struct kube_client *client, enum kube_resource resource,
-                                     int64_t timeout_us, kube_discover_done *done, void *context)
+void kube_discover(struct kube_client *client, enum kube_resource resource, int64_t timeout_us,
+                   kube_discover_done *done, void *context)
 {
     PRE(client && done);
     CLEANUP_FREE char *path = kube_resource_root(resource);
     struct kube_discovery *discovery = xcalloc(1, sizeof(*discovery));
-    discovery->client = client;
     discovery->resource = resource;
     discovery->discovered = done;
     discovery->context = context;
-    discovery->call = kube_get(client, path, timeout_us, on_discovered, discovery);
-    return discovery;
-}
-
-void kube_discovery_cancel(struct kube_discovery **slot)
-{
-    struct kube_discovery *discovery = STEAL(*slot);
-    if (!discovery)
-        return;
-    kube_call_cancel(discovery->client, &discovery->call);
-    free(discovery);
+    (void)kube_get(client, path, timeout_us, on_discovered, discovery);
 }

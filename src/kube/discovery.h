@@ -19,14 +19,8 @@ enum kube_served {
     KUBE_SERVED_UNKNOWN, /* discovery failed */
 };
 
-struct kube_discovery;
-
 /* Unless served is KUBE_SERVED, sentence says what is wrong and what to do; otherwise it is NULL. It is valid
  * only during the callback. */
 typedef void kube_discover_done(void *context, enum kube_served served, const char *sentence);
-struct kube_discovery *kube_discover(struct kube_client *client, enum kube_resource resource,
-                                     int64_t timeout_us, kube_discover_done *done, void *context);
-
-/* done is not called afterwards. Sets *discovery to NULL; it may be NULL already. Cancel before freeing the
- * client, and set the handle to NULL in done. */
-void kube_discovery_cancel(struct kube_discovery **discovery);
+void kube_discover(struct kube_client *client, enum kube_resource resource, int64_t timeout_us,
+                   kube_discover_done *done, void *context);

@@ -2,6 +2,7 @@
 #include "kube/object.h"
 
 #include "base/buf.h"
+#include "base/concat.h"
 #include "base/json_lost.h"
 #include "base/time_text.h"
 
@@ -147,10 +148,8 @@ int kube_version_compare(const char *a, const char *b)
 
 char *kube_object_ref_text(enum kube_resource resource, const char *namespace, const char *name)
 {
-    name = name ?: "";
     const char *kind = kube_resource_info(resource)->kind;
-    return namespace && *namespace ? xasprintf("%s/%s/%s", kind, namespace, name)
-                                   : xasprintf("%s/%s", kind, name);
+    return namespace && *namespace ? CONCAT(kind, "/", namespace, "/", name) : CONCAT(kind, "/", name);
 }
 
 bool kube_object_has_finalizer(const cJSON *object, const char *name)

@@ -2,6 +2,7 @@
 #include "kube/resource.h"
 
 #include "base/buf.h"
+#include "base/concat.h"
 #include "base/json_lost.h"
 #include "env/url.h"
 
@@ -157,8 +158,7 @@ char *kube_resource_api_version(enum kube_resource resource)
 char *kube_resource_root(enum kube_resource resource)
 {
     const struct kube_resource_info *info = kube_resource_info(resource);
-    return *info->group ? xasprintf("/apis/%s/%s", info->group, info->version)
-                        : xasprintf("/api/%s", info->version);
+    return *info->group ? CONCAT("/apis/", info->group, "/", info->version) : CONCAT("/api/", info->version);
 }
 
 /* Appends "/segment". "." and ".." are encoded: path normalization would resolve them, and a DELETE could
@@ -197,7 +197,7 @@ void kube_path_add_query(char **path, const char *name, const char *value)
     PRE(path && *path && name && value);
     CLEANUP_FREE char *encoded_name = url_escape(name);
     CLEANUP_FREE char *encoded_value = url_escape(value);
-    char *longer = xasprintf("%s%c%s=%s", *path, strchr(*path, '?') ? '&' : '?', encoded_name, encoded_value);
+    char *longer = CONCAT(*path, strchr(*path, '?') ? "&" : "?", encoded_name, "=", encoded_value);
     free(*path);
     *path = longer;
 }

@@ -106,7 +106,6 @@ struct journal_reader {
     char *journal_id;
     char *notice;
     int64_t data_version; /* PRAGMA data_version at the snapshot */
-    int64_t head_run;
     int64_t head_mono_us;
     bool had_wal_file; /* beside the file when it was opened */
     bool had_wal;      /* and not empty */

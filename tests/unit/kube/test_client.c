@@ -291,11 +291,6 @@ static void discovery_tells_a_missing_definition(void **state)
         assert_int_equal(seen.served, cases[i].served);
         assert_non_null(strstr(seen.text, cases[i].holds));
     }
-    struct discovered seen = {0};
-    struct kube_discovery *discovery = kube_discover(client, KUBE_POD, US_PER_S, on_discovered, &seen);
-    kube_discovery_cancel(&discovery);
-    model_expect_none_for(model, 10 * US_PER_S);
-    assert_int_equal(seen.count, 0);
     kube_client_free(client);
 }
 

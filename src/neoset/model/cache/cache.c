@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/concat.h"
 #include "neoset/model/cache/cache_internal.h"
 
 #include "kube/object.h"
 
 char *cache_group_key(const char *namespace, const char *name)
 {
-    return xasprintf("%s/%s", namespace ? namespace : "", name);
+    return CONCAT(namespace, "/", name);
 }
 
 void cache_notify_changed(struct neoset_cache *cache, struct set_group *group)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/observed/admission.h"
 
+#include "base/concat.h"
 #include "control/resolve.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/admitted_template.h"
@@ -51,7 +52,7 @@ bool admission_is_not_ready(const char *message)
 
 char *admission_images_key(const char *revision)
 {
-    return xasprintf("images/%s", revision);
+    return CONCAT("images/", revision);
 }
 
 cJSON *admission_images(const cJSON *sent, const cJSON *admitted)
