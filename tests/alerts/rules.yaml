@@ -224,7 +224,7 @@ tests:
           - exp_labels: {severity: warning, namespace: shop, name: db}
             exp_annotations:
               summary: NeoSet shop/db cannot make progress.
-              runbook: Run `neosetctl -n shop why db`; `neosetctl undo` rolls back, but the old version may not read upgraded data.
+              runbook: Run `neosetctl -n shop why db`, which names the cause and the next command.
   - interval: 1m
     input_series:
       - {series: 'neoset_set_replicas_desired{namespace="shop",name="db"}', values: 50x29 50x40}

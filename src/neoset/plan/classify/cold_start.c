@@ -5,7 +5,7 @@
  * showed the failure. So status.coldStart remembers both. progress.c sets it for each new template.
  *
  * It is Allowed at first, and Due from a stop until the members have started. From the first failure on it is
- * Refused. Without the field, as under an older CRD, members keep their own revisions. */
+ * Refused. Without the field, members keep their own revisions. */
 #include "neoset/plan/classify/classify.h"
 
 #include "kube/kubelet_reason.h"

@@ -213,11 +213,9 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
         plan_fail(plan, FAILURE_FINAL);
         plan->retries_exhausted = true;
         plan_report(plan, MESSAGE_FAILED,
-                    "%s. " NEOSET_RETRIES_EXHAUSTED_TEXT
-                    ". Read its log, then apply a corrected template or roll back "
-                    "(neosetctl undo %s -n %s; " NEOSET_UNDO_WARNING
-                    "). To retry, set spec.updateStrategy.pause to true, then false.",
-                    failure, plan->set->name, plan->set->namespace);
+                    "%s. The pod is not Ready after 3 recreations. Read its log, then apply a corrected "
+                    "template or roll back. To retry, set spec.updateStrategy.pause to true, then false.",
+                    failure);
         return;
     }
     /* A pod that is starting is not recreated, and the message says so. A crash loop also looks like a start

@@ -69,7 +69,7 @@ bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot
     bool can_have_canary = spec->replicas > 0 && !plan_is_held_back(plan, plan->order[0]);
     if (!can_have_canary)
         return false;
-    /* An older CRD or controller did not store the previous start. A deleted PVC is gone for good, so assume
+    /* A stored status may lack the previous start. A deleted PVC is gone for good, so assume
      * that the start has moved if the scale-down deletes PVCs. */
     bool may_have_moved = plan->next.previous_start < 0 && spec->delete_claims_scaled;
     return slot->ordinal < spec->start || may_have_moved || plan->next.previous_start > spec->start;

@@ -72,7 +72,7 @@ bool plan_has_remedy(const struct plan *plan, const struct slot *slot, const str
 }
 
 /* Drains wait for afterUpdate for a limited time. A limit on attempts would not do, because a drain ends an
- * attempt by evicting the hook's pod. Attempts are counted only if the time is unknown: an older CRD prunes
+ * attempt by evicting the hook's pod. Attempts are counted only if the time is unknown: a stored status lacks
  * it, or the clock was set back. */
 bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot)
 {
