@@ -12,5 +12,5 @@ struct loss_input {
     bool is_just_created; /* by this run, so nothing was lost later for another cause */
 };
 
-/* NULL if nothing was lost. neoset-audit up to 0.11 looks for ", and it lost ". The caller frees the text. */
+/* NULL if nothing was lost. The caller frees the text. */
 char *loss_describe(const struct loss_input *input);

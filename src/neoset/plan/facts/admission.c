@@ -4,13 +4,15 @@
  */
 #include "neoset/plan/facts/facts.h"
 
+#include "base/concat.h"
+
 /* After the API server has rejected a pod's resize, the pod is recreated instead for this long beyond the
  * back-off. */
 #define REJECTED_FOR_US (900 * US_PER_S)
 
 char *plan_admission_key(const struct plan *plan, const struct cached_revision *from, const char *check)
 {
-    return xasprintf("%s/%s/%s", check, from->name, plan->update_revision->name);
+    return CONCAT(check, "/", from->name, "/", plan->update_revision->name);
 }
 
 /* A pod that runs exactly its revision's images shows that admission does not rewrite images. */
