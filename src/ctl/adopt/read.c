@@ -271,6 +271,26 @@ int adoption_try_create(struct adoption *adoption, enum kube_resource resource, 
     return 0;
 }
 
+int adoption_try_patch(struct adoption *adoption, enum kube_resource resource, struct error **err)
+{
+    const struct ctl_adopt *wanted = adoption->wanted;
+    CLEANUP_JSON cJSON *empty = json_new_object(), *response = NULL;
+    struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
+                                          .method = "PATCH",
+                                          .resource = resource,
+                                          .namespace = wanted->server->namespace,
+                                          .name = wanted->name,
+                                          .content_type = KUBE_MERGE,
+                                          .body = empty,
+                                          .timeout_us = wanted->server->timeout_us};
+    int r = ctl_session_dry_run(&adoption->session, &request, &response, err);
+    if (r < 0 && r != -ERROR_NOT_FOUND)
+        return error_wrap(err, r, "a dry run of patching %s %s", kube_resource_info(resource)->kind,
+                          wanted->name);
+    error_free(STEAL(*err));
+    return 0;
+}
+
 int adoption_try_delete(struct adoption *adoption, enum kube_resource resource, const cJSON *object,
                         cJSON **ret, struct error **err)
 {

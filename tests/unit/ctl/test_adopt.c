@@ -129,6 +129,7 @@ static void a_refusal_writes_nothing(void **state)
         {"from dry orphan*: respond metadata: {finalizers: null};" ADOPT, REFUSED, "",
          "would not be orphaned"},
         {"at dry create pod: reject 422;" ADOPT, REFUSED, "", "rejected by the test"},
+        {"from dry patch neoset: reject 403;" ADOPT, ERROR_FORBIDDEN, "", "patching NeoSet db*403"},
         {"from dry orphan*: respond metadata: {uid: other};" ADOPT, REFUSED, "", "would not be orphaned"},
         {"home damaged;" ADOPT, ERROR_UNSUPPORTED, "", "your journal cannot be used"},
         /* The prompt may have waited for hours. */
