@@ -176,15 +176,15 @@ static int check_configuration(struct ctl_server *server, const struct ctl_undo 
                          "revision %" PRId64
                          " differs only in a hash of configuration (%s), and undo restores no "
                          "ConfigMap or Secret, so the pods would restart with the same settings; nothing was "
-                         "written. Restore the configuration with `%s`. If you have done that by hand, add "
+                         "written. Restore the configuration with `%s`%s. If you have done that by hand, add "
                          "--config-restored",
-                         undo->number, advice->hash, advice->command);
+                         undo->number, advice->hash, advice->command, advice->caveat);
     if (!advice->hash)
         return 0;
     CLEANUP_FREE char *line =
         xasprintf("undo restores the annotation %s, but not the ConfigMap or Secret behind "
-                  "it. Restore that with `%s`",
-                  advice->hash, advice->command);
+                  "it. Restore that with `%s`%s",
+                  advice->hash, advice->command, advice->caveat);
     warnings_print(&server->warnings, line);
     return 0;
 }

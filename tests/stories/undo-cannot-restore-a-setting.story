@@ -19,7 +19,7 @@ Then the status, the Event, why and undo name helm rollback
 wait_until message_says db "helm rollback shop -n $namespace"
 wait_until event_says "RolloutFailed: .*helm rollback shop -n $namespace"
 assert why_says db "Next: helm rollback shop -n $namespace"
-assert matches "helm rollback shop -n $namespace.*exit 2$" "$(undo)"
+assert matches "helm rollback shop -n $namespace.*helm history.*exit 2$" "$(undo)"
 assert matches 'exit 2$' "$(undo --to-revision 1)"
 assert is b "$(get neoset db '.spec.template.metadata.annotations["checksum/config"]')"
 

@@ -66,6 +66,9 @@ static void tells_a_hash_of_configuration_from_other_annotations(void **state)
         {ANNOTATED("'example.com/config-hash':'b'", "mysql:8.0"), "example.com/config-hash", true, false},
         {ANNOTATED("'settings':" MD5, "mysql:8.0"), "settings", true, false},
         {ANNOTATED("'checksum/config':'b'", "mysql:8.1"), "checksum/config", false, true},
+        {"{'metadata':{'annotations':{'checksum/config':'b'}},'spec':{'containers':["
+         "{'name':'exporter','image':'exporter:1'},{'name':'mysql','image':'mysql:8.1'}]}}",
+         "checksum/config", false, true},
         {ANNOTATED("'checksum/config':'b','team':'a'", "mysql:8.0"), "checksum/config", false, false},
         {ANNOTATED("'kubectl.kubernetes.io/restartedAt':'now'", "mysql:8.0"), NULL, false, true},
         {ANNOTATED("'rollme':" MD5, "mysql:8.0"), NULL, false, true},
@@ -102,6 +105,8 @@ static void names_the_way_back_of_the_deployment_tool(void **state)
         struct ctl_undo undo;
         assert_int_equal(ctl_undo_choose(set, revisions, 1, &undo, NULL), 0);
         assert_string_equal(undo.advice.command, table[i][1]);
+        assert_int_equal(strstr(undo.advice.effect, "helm history") != NULL,
+                         str_starts_with(table[i][1], "helm"));
         ctl_undo_done(&undo);
     }
 }

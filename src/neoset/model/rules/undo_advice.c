@@ -2,6 +2,7 @@
 #include "neoset/model/rules/undo_advice.h"
 
 #include "kube/object.h"
+#include "neoset/model/observed/admission.h"
 #include "neoset/model/rules/template.h"
 #include "volume/gitops.h"
 
@@ -38,7 +39,10 @@ static void find_hash(const char *present, const char *earlier, struct undo_advi
             advice->hash = xstrdup(annotation->string);
     }
     advice->is_only_hash = advice->hash && !has_other_change;
-    advice->keeps_images = advice->hash && diff.image_count == 0;
+    /* diff.images lacks a container that has moved in its list. */
+    CLEANUP_JSON cJSON *images = admission_images(diff.from, diff.from);
+    CLEANUP_JSON cJSON *earlier_images = admission_images(diff.to, diff.to);
+    advice->keeps_images = advice->hash && json_equal(images, earlier_images);
     template_diff_done(&diff);
 }
 
@@ -59,7 +63,7 @@ static char *command_to_edit(const struct cached_set *set, const char *template)
 
 void undo_advice_make(const struct cached_set *set, const char *earlier, struct undo_advice *ret)
 {
-    *ret = (struct undo_advice){0};
+    *ret = (struct undo_advice){.caveat = ""};
     if (earlier && set->template_text)
         find_hash(set->template_text, earlier, ret);
     CLEANUP_FREE char *undo = xasprintf("neosetctl undo %s -n %s", set->name, set->namespace);
@@ -69,8 +73,11 @@ void undo_advice_make(const struct cached_set *set, const char *earlier, struct 
         ret->effect = xasprintf("rolls back%s", warning);
     } else if (set->tool_undo) {
         ret->command = xstrdup(set->tool_undo);
-        ret->effect =
-            xasprintf("rolls back with the configuration behind %s, unlike an undo%s", ret->hash, warning);
+        /* Helm goes back one upgrade, even to a failed one. Only its own Secrets tell which one was good. */
+        if (str_starts_with(ret->command, "helm "))
+            ret->caveat = "; after several upgrades, add the last good revision from `helm history`";
+        ret->effect = xasprintf("rolls back with the configuration behind %s, unlike an undo%s%s", ret->hash,
+                                warning, ret->caveat);
     } else {
         ret->command = command_to_edit(set, earlier);
         ret->effect =

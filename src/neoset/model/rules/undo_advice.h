@@ -8,11 +8,12 @@
 #include "neoset/model/cache/object.h"
 
 struct undo_advice {
-    char *hash;        /* the first annotation that differs and is a hash of configuration, or NULL */
-    bool is_only_hash; /* nothing but such hashes differs, so an undo would restart the pods for nothing */
-    bool keeps_images; /* with a hash: no image differs, so no data was upgraded */
-    char *command;     /* what to run first */
-    char *effect;      /* completes a sentence that begins with the command: "rolls back, but ..." */
+    char *hash;         /* the first annotation that differs and is a hash of configuration, or NULL */
+    bool is_only_hash;  /* nothing but such hashes differs, so an undo would restart the pods for nothing */
+    bool keeps_images;  /* with a hash: no image differs, so no data was upgraded */
+    char *command;      /* what to run first */
+    char *effect;       /* completes a sentence that begins with the command: "rolls back, but ..." */
+    const char *caveat; /* the end of `effect` that says when the command needs more, or "" */
 };
 
 /* `earlier` is the template to go back to, as compact JSON, or NULL if it is unknown. */
