@@ -149,7 +149,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} cannot make progress.
-          runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`; `neosetctl undo` rolls back, but the old version may not read upgraded data.
+          runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, which names the cause and the next command.
       - alert: NeoSetReplicasNotReady
         expr: >-
           max by (namespace, name) (neoset_set_replicas_desired - neoset_set_replicas_ready) > 0

@@ -834,23 +834,17 @@ static void two_edits_by_one_user_are_two_events(void **state)
     EXPECT(audit_export_events, "event", "edit;edit;");
 }
 
-static void one_status_write_records_each_postponement(void **state)
+static void assert_both_are_postponed(const char *reason, const char *detail)
 {
-    (void)state;
-    struct hook_run runs[] = {{.kind = HOOK_BEFORE_UPDATE, .ordinal = 1, .state = HOOK_POSTPONED},
-                              {.kind = HOOK_BEFORE_UPDATE, .ordinal = 2, .state = HOOK_POSTPONED}};
-    char name[] = "db";
-    const struct plan plan = {.set = &(struct cached_set){.name = name},
-                              .next.hooks = {.items = runs, .count = ARRAY_SIZE(runs)}};
-    CLEANUP_FREE char *reason = describe_hook_change(&plan);
     struct journal_entry intent = {.kind = JOURNAL_INTENT,
                                    .operation = roll(A, ROLLOUT("2")),
                                    .attempt = 1,
                                    .action = "advance",
                                    .object = "NeoSet",
                                    .namespace = "db",
-                                   .name = name,
-                                   .reason = reason};
+                                   .name = "db",
+                                   .reason = reason,
+                                   .detail = detail};
     struct journal *journal = world.controllers[A].journal;
     journal_wait_end(journal,
                      journal_wait_begin(journal, intent.operation, "hook", "Pod", "db", "db-hook", 0,
@@ -860,6 +854,28 @@ static void one_status_write_records_each_postponement(void **state)
                             journal_append_intent(world.controllers[A].journal, &intent, "{}", 2, false));
     read_journals("A");
     EXPECT(audit_export_hooks, "result exit_code", "postponed -;postponed -;");
+}
+
+static void one_status_write_records_each_postponement(void **state)
+{
+    (void)state;
+    struct hook_run runs[] = {{.kind = HOOK_BEFORE_UPDATE, .ordinal = 1, .state = HOOK_POSTPONED},
+                              {.kind = HOOK_BEFORE_UPDATE, .ordinal = 2, .state = HOOK_POSTPONED}};
+    char name[] = "db";
+    const struct plan plan = {.set = &(struct cached_set){.name = name},
+                              .next.hooks = {.items = runs, .count = ARRAY_SIZE(runs)}};
+    CLEANUP_FREE char *reason = describe_hook_change(&plan);
+    CLEANUP_JSON cJSON *facts = hook_result_facts(&plan);
+    CLEANUP_FREE char *detail = json_print(facts);
+    assert_both_are_postponed(reason, detail);
+}
+
+static void an_older_journal_has_the_postponements_only_in_a_sentence(void **state)
+{
+    (void)state;
+    assert_both_are_postponed("the beforeUpdate hook for db-1 postponed its update; "
+                              "the beforeUpdate hook for db-2 postponed its update",
+                              NULL);
 }
 
 static void the_controller_journals_a_failed_hook_as_fields(void **state)
@@ -1134,6 +1150,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_slow_scale_down_explains_its_later_pvcs, setup, teardown),
         cmocka_unit_test_setup_teardown(two_edits_by_one_user_are_two_events, setup, teardown),
         cmocka_unit_test_setup_teardown(one_status_write_records_each_postponement, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_older_journal_has_the_postponements_only_in_a_sentence, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(the_controller_journals_a_failed_hook_as_fields, setup, teardown),
         cmocka_unit_test_setup_teardown(a_found_rollout_stands_at_its_own_time_without_a_duration, setup,
                                         teardown),
