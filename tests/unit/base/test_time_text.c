@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 #include <time.h>
+#include <unistd.h>
 
 /* A fixed stream of numbers: the same in every run. */
 static uint64_t random_state = 20261130;
@@ -131,6 +132,26 @@ static void times_out_of_range_are_still_text(void **state)
     }
 }
 
+/* Like TZ=right/UTC, which not every machine has. */
+static void a_zone_with_leap_seconds_changes_no_time(void **state)
+{
+    (void)state;
+    /* RFC 8536: one leap second, one type and four bytes of names; that name; the leap second's time and
+     * size. */
+    static const char zone[62] = {
+        'T', 'Z', 'i', 'f', [31] = 1, [39] = 1, [43] = 4, [50] = 'U', 'T', 'C', [54] = 5, [61] = 1};
+    char path[] = "/tmp/neoset-zone-XXXXXX", text[TIME_TEXT_SIZE];
+    CLEANUP_CLOSE int fd = mkstemp(path);
+    assert_int_equal(write(fd, zone, sizeof zone), sizeof zone);
+    assert_int_equal(setenv("TZ", path, 1), 0);
+    tzset();
+    time_format_seconds(1796024295 * US_PER_S, text);
+    unlink(path);
+    unsetenv("TZ");
+    tzset();
+    assert_string_equal(text, "2026-11-30T07:38:15Z");
+}
+
 static void durations_are_read(void **state)
 {
     (void)state;
@@ -228,6 +249,7 @@ int main(void)
         cmocka_unit_test(what_is_no_time_is_refused_with_its_text),
         cmocka_unit_test(any_time_comes_back_as_it_was),
         cmocka_unit_test(times_out_of_range_are_still_text),
+        cmocka_unit_test(a_zone_with_leap_seconds_changes_no_time),
         cmocka_unit_test(durations_are_read),
         cmocka_unit_test(what_is_no_duration_is_refused),
         cmocka_unit_test(durations_are_shown_for_people),
