@@ -105,10 +105,12 @@ static int record(const struct options *options, const char *path, struct audit 
     }
     if (str_equal(option_command_name(options), "postmortem") && option_flag(options, "logs"))
         words[count] = "--keep-logs";
+    static const char *const environment[] = {PROGRAM_FOLLOW_VARIABLE "=1", NULL};
     CLEANUP_ENV struct env *env = env_real_make();
     struct recording recording = {.env = env, .audit = audit, .err = err};
     (void)env_child_start(env,
                           &(struct child_spec){.argv = words,
+                                               .environment = environment,
                                                .output_max = LOG_BYTES_MAX,
                                                .timeout_us = ENV_DELAY_MAX_US,
                                                .terminal = CHILD_SHARES_SESSION},

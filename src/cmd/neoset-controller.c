@@ -11,6 +11,7 @@
 #include "control/manager/other_leaders.h"
 #include "ctl/own_journal.h"
 #include "env/blame.h"
+#include "env/program.h"
 #include "gitlab/release/names.h"
 #include "journal/coverage.h"
 #include "neoset/controller/controller.h"
@@ -442,6 +443,7 @@ static void close_all(struct program *program)
 
 int main(int argc, char **argv)
 {
+    program_follow_parent();
     standard_files_ensure();
     int exit_code = 0;
     CLEANUP_OPTIONS struct options *options = option_main(&controller_program, argc, argv, &exit_code);

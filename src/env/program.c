@@ -4,6 +4,8 @@
 #include "base/alloc.h"
 
 #include <errno.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 char *program_find(const char *name)
@@ -18,4 +20,10 @@ int program_exec(const char *const *argv)
 {
     execvp(argv[0], (char *const *)argv);
     return errno;
+}
+
+void program_follow_parent(void)
+{
+    if (getenv(PROGRAM_FOLLOW_VARIABLE))
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 }

@@ -129,7 +129,12 @@ is 'a full TMPDIR' 1 "$(trap '' XFSZ && ulimit -f 400 && neoset-audit list --rec
 kill -STOP "$server"
 neoset-audit list --reconstruct &>/dev/null &
 until compgen -G 'tmp/*/reconstructed.db' >/dev/null; do sleep 0.1; done
+recorder=$(grep -ls "(neoset-controll) . $! " /proc/[0-9]*/stat | cut -d/ -f3)
+kill -STOP "$recorder" # or it would soon give up by itself
 { kill -KILL $! && wait $!; } 2>/dev/null
+is_running() { grep -qs '(neoset-controll) [^Z]' "/proc/$recorder/stat"; }
+for _ in {1..100}; do ! is_running || sleep 0.1; done
+is 'what still runs after a kill' '' "$(is_running && kill -KILL "$recorder" && echo the recorder)"
 kill -CONT "$server"
 for _ in {1..100}; do [ -z "$(ls tmp)" ] || sleep 0.1; done
 is 'what is left in TMPDIR, also after a kill' '' "$(ls tmp)"
