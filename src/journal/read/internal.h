@@ -76,7 +76,6 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
               " AND seq <= ?2")                                                                              \
     X(UNKNOWNS, "SELECT count(*), max(at_us) FROM entry WHERE operation = ?1 AND kind = 'unknown'"           \
                 " AND +step = ?2 AND seq > ?2 AND seq <= ?3")                                                \
-    X(HAS_BODY, "SELECT 1 FROM body WHERE step = ?1")                                                        \
     X(OPEN_WAIT, "SELECT spent_us, since_us FROM open_wait WHERE wait = ?1")                                 \
     X(WAIT_ENDS, "SELECT " ROW_COLUMNS("") " FROM entry WHERE operation = ?1 AND kind = 'wait_end'"          \
                                            " AND seq > ?2 AND seq <= ?3 ORDER BY seq")                       \

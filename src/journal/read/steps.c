@@ -99,14 +99,6 @@ static bool visit_unknowns(void *context, sqlite3_stmt *statement)
     return true;
 }
 
-static bool visit_has_body(void *context, sqlite3_stmt *statement)
-{
-    struct step_visit *visit = context;
-    (void)statement;
-    visit->step->has_body = true;
-    return true;
-}
-
 static int read_outcome(struct journal_reader *reader, struct step_visit *visit, struct error **err)
 {
     const int64_t numbers[] = {visit->step->intent.seq, reader->meta.head_seq};
@@ -120,11 +112,6 @@ static int read_unknowns(struct journal_reader *reader, struct step_visit *visit
     return kept_run(reader, READER_UNKNOWNS, numbers, ARRAY_SIZE(numbers), visit_unknowns, visit, err);
 }
 
-static int read_has_body(struct journal_reader *reader, struct step_visit *visit, struct error **err)
-{
-    return kept_run(reader, READER_HAS_BODY, &visit->step->intent.seq, 1, visit_has_body, visit, err);
-}
-
 static int complete(struct journal_reader *reader, struct arena *arena, struct journal_step_record *step,
                     struct error **err)
 {
@@ -135,8 +122,6 @@ static int complete(struct journal_reader *reader, struct arena *arena, struct j
         result = read_outcome(reader, &visit, err);
     if (result == 0 && (!step->has_outcome || step->outcome.attempt == 0))
         result = read_unknowns(reader, &visit, err);
-    if (result == 0 && step->intent.digest)
-        result = read_has_body(reader, &visit, err);
     if (result < 0)
         return result;
     CLEANUP_FREE char *key = journal_step_key(nonce, step->intent.seq, step->intent.detail);

@@ -146,9 +146,9 @@ static bool add_step(void *context, const struct journal_step_record *step)
 {
     struct collected *collected = context;
     size_t length = strlen(collected->text);
-    snprintf(collected->text + length, sizeof(collected->text) - length, "%s%s:%s:%d%s%s", length ? " " : "",
+    snprintf(collected->text + length, sizeof(collected->text) - length, "%s%s:%s:%d%s", length ? " " : "",
              step->intent.name, step->has_outcome ? journal_kind_text(step->outcome.kind) : "-",
-             step->attempts, step->in_flight ? ":flight" : "", step->has_body ? ":body" : "");
+             step->attempts, step->in_flight ? ":flight" : "");
     collected->step = *step;
     collected->count++;
     return true;
@@ -329,18 +329,17 @@ static void operations_are_filtered(void **state)
 static void steps_come_with_how_they_ended(void **state)
 {
     struct scene *scene = *state;
-    assert_string_equal(
-        steps(scene, (struct journal_step_filter){0}).text,
-        "mysql-4:applied:1:body mysql-3:overtaken:2 mysql-4:-:1:flight:body mysql-2:-:2:body");
+    assert_string_equal(steps(scene, (struct journal_step_filter){0}).text,
+                        "mysql-4:applied:1 mysql-3:overtaken:2 mysql-4:-:1:flight mysql-2:-:2");
     assert_string_equal(steps(scene, (struct journal_step_filter){.operation = scene->rollout}).text,
-                        "mysql-4:applied:1:body mysql-3:overtaken:2");
+                        "mysql-4:applied:1 mysql-3:overtaken:2");
     assert_string_equal(
         steps(scene, (struct journal_step_filter){.object = "Pod", .namespace = "db", .name = "mysql-4"})
             .text,
-        "mysql-4:applied:1:body mysql-4:-:1:flight:body");
+        "mysql-4:applied:1 mysql-4:-:1:flight");
     assert_string_equal(steps(scene, (struct journal_step_filter){.action = "delete"}).text, "");
     assert_string_equal(steps(scene, (struct journal_step_filter){.since_us = scene->between_us}).text,
-                        "mysql-4:-:1:flight:body mysql-2:-:2:body");
+                        "mysql-4:-:1:flight mysql-2:-:2");
     struct collected one = steps(scene, (struct journal_step_filter){.step = scene->unknown_step});
     assert_string_equal(one.text, "mysql-3:overtaken:2");
     assert_int_equal(steps(scene, (struct journal_step_filter){.step = scene->applied}).count, 0);
@@ -367,13 +366,13 @@ static void open_steps_of_the_living_run_are_in_flight_until_an_answer_is_unknow
     struct scene *scene = *state;
     struct collected living = {0};
     assert_int_equal(journal_read_open_steps(scene->reader, add_step, &living, NULL), 0);
-    assert_string_equal(living.text, "mysql-4:-:1:flight:body mysql-2:-:2:body");
+    assert_string_equal(living.text, "mysql-4:-:1:flight mysql-2:-:2");
     journal_fixture_crash(&scene->fixture);
     bool moved = true;
     assert_int_equal(journal_reader_refresh(scene->reader, &moved, NULL), 0);
     struct collected dead = {0};
     assert_int_equal(journal_read_open_steps(scene->reader, add_step, &dead, NULL), 0);
-    assert_string_equal(dead.text, "mysql-4:-:1:body mysql-2:-:2:body");
+    assert_string_equal(dead.text, "mysql-4:-:1 mysql-2:-:2");
 }
 
 static void waits_come_with_budget_and_what_was_spent(void **state)
@@ -450,7 +449,7 @@ static void a_snapshot_stays_what_it_was_until_it_is_refreshed(void **state)
     assert_int_equal(meta->head_seq, head);
     /* An outcome after the snapshot is not part of it. */
     assert_string_equal(steps(scene, (struct journal_step_filter){.step = scene->open_step}).text,
-                        "mysql-4:-:1:flight:body");
+                        "mysql-4:-:1:flight");
     assert_int_equal(journal_reader_refresh(scene->reader, &moved, NULL), 0);
     assert_true(moved);
     assert_int_equal(meta->head_seq, head + 2);
