@@ -271,6 +271,21 @@ static void the_journal_of_a_standby_is_not_a_quiet_time(void **state)
     assert_non_null(strstr(history->notices, "its journal was not read"));
 }
 
+static void an_outage_at_the_end_of_the_record_is_not_claimed_for_a_later_range(void **state)
+{
+    struct history *history = *state;
+    down(history, begin(history, "rollout", "helm", "db:2"), "db-2");
+    pass(history, 5);
+    journal_fixture_stop(&history->fixture);
+    journal_fixture_open(&history->fixture);
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
+    struct audit_filter later = whole_set;
+    later.since_us = now(history) + 60 * US_PER_S;
+    env_sim_run_for(history->fixture.env, 120 * US_PER_S);
+    EXPECT(markdown(history, later), "## Outages are not known", "no recovery recorded");
+}
+
 static void a_pruned_range_is_stated(void **state)
 {
     struct history *history = *state;
@@ -2437,6 +2452,7 @@ int main(void)
         TEST(downtime_and_an_open_outage_are_bounds),
         TEST(a_failover_needs_both_journals),
         TEST(the_journal_of_a_standby_is_not_a_quiet_time),
+        TEST(an_outage_at_the_end_of_the_record_is_not_claimed_for_a_later_range),
         TEST(a_run_that_dies_as_it_takes_the_lease_is_no_other_controller),
         TEST(a_leader_that_stops_with_a_full_disk_leaves_a_gap),
         TEST(no_change_is_offered_from_before_another_replicas_term),
