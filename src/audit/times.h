@@ -11,6 +11,8 @@
 /* Two times for one change differ by less than this. Kubernetes stores whole seconds, and neither two watches
  * nor two controllers are in step. */
 #define SLACK_US (2 * US_PER_S)
+/* A clock that is this far behind Kubernetes' timestamps is wrong. */
+#define WRONG_CLOCK_US (60 * US_PER_S)
 
 /* --- Reading ---------------------------------------------------------------------------------------- */
 

@@ -65,7 +65,6 @@ static int64_t crash_end_us(const struct sign *sign)
 /* After a crash loop, Stalled stays until the pod has been Ready for a while. */
 static bool outlasts_crashes(const struct incident *incident, const struct sign *stall)
 {
-
     if (!stall->is_stall || !str_equal(stall->reason, "Blocked"))
         return false;
     int64_t recovered_us = crash_end_us(incident->last);

@@ -53,6 +53,33 @@ static void a_clock_that_starts_in_1970_moves_no_earlier_state(void **state)
     assert_corrected(notes, (int64_t[]){100, 200, 200});
 }
 
+/* A pod is Ready at 100 s, down at 5000 s, and Ready again at 5020 s. */
+static void expect_outage_start(int64_t down_noted_s, int64_t up_noted_s, int64_t expected_s)
+{
+    const int64_t stamps_s[] = {100, 5000, 5020}, noted_s[] = {100, down_noted_s, up_noted_s};
+    struct noted_state notes[NOTES];
+    for (size_t i = 0; i < NOTES; i++)
+        notes[i] = (struct noted_state){.since_us = MAX(noted_s[i], 100) * US_PER_S,
+                                        .noted_us = noted_s[i] * US_PER_S,
+                                        .ready_us = stamps_s[i] * US_PER_S,
+                                        .is_ready = i != 1};
+    assert_corrected(notes, (int64_t[]){100 * US_PER_S, expected_s * US_PER_S, up_noted_s * US_PER_S});
+}
+
+static void a_clock_that_is_set_forward_in_an_outage_does_not_lengthen_it(void **state)
+{
+    (void)state;
+    expect_outage_start(4400, 5020, 5000);
+    expect_outage_start(1, 5020, 5000);
+}
+
+static void a_clock_that_stays_behind_dates_both_ends_of_an_outage(void **state)
+{
+    (void)state;
+    expect_outage_start(4400, 4420, 4400);
+    expect_outage_start(4997, 5019, 4997);
+}
+
 static void a_change_without_a_timestamp_is_dated_by_its_finding(void **state)
 {
     (void)state;
@@ -75,6 +102,8 @@ int main(void)
         cmocka_unit_test(a_new_pod_follows_the_absence_under_a_clock_that_is_ahead),
         cmocka_unit_test(no_state_stays_in_the_future_once_the_clock_is_set_back),
         cmocka_unit_test(a_clock_that_starts_in_1970_moves_no_earlier_state),
+        cmocka_unit_test(a_clock_that_is_set_forward_in_an_outage_does_not_lengthen_it),
+        cmocka_unit_test(a_clock_that_stays_behind_dates_both_ends_of_an_outage),
         cmocka_unit_test(a_change_without_a_timestamp_is_dated_by_its_finding),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1484,6 +1484,24 @@ static void a_short_list_has_the_corrected_outage_of_any_operation(void **state)
     expect_corrected_short_list(*state, "resize", 0);
 }
 
+/* The controller's clock is a day behind when the pod goes down, and right when it returns 20 s later. */
+static void an_outage_that_a_wrong_clock_dates_before_its_workload_counts_once(void **state)
+{
+    struct history *history = *state;
+    CLEANUP_FREE char *workload = json_at(history, "'uid':'w','replicas':1,'created_us':@0");
+    notice(history, "workload", "NeoSet", workload);
+    observe(history, "member", RUNS("a", "db:1", "") READY ",'ready_us':@0", 100);
+    int64_t stamp_us = now(history);
+    env_sim_jump_wall(history->fixture.env, -86400 * US_PER_S);
+    int64_t down_us = down(history, 0, "db-0");
+    observe(history, "member", RUNS("a", "db:1", "") ",'since_us':@-86300,'ready_us':@-86400", 20);
+    env_sim_jump_wall(history->fixture.env, 86400 * US_PER_S);
+    assert_true(now(history) - stamp_us < 21 * US_PER_S);
+    up(history, 0, "db-0", down_us, 86420);
+    observe(history, "member", RUNS("a", "db:1", "") READY ",'ready_us':@0", 10);
+    EXPECT(markdown(history, whole_set), "## db was down for 20.0s", "| 20.0s | 20.0s | 1 |", "!1d0h");
+}
+
 /* The leader goes on for 300 s and this many entries more than its journal has. */
 static void restore(struct history *history, int64_t lost_entries)
 {
@@ -2476,6 +2494,7 @@ int main(void)
         TEST(a_namespace_opens_with_its_downtime),
         TEST(a_failed_write_that_only_saves_time_is_no_problem),
         TEST(a_rollout_says_why_it_went_on_with_new_pods),
+        TEST(an_outage_that_a_wrong_clock_dates_before_its_workload_counts_once),
         TEST(a_short_list_has_the_corrected_outage_despite_a_wrong_clock),
         TEST(a_short_list_has_the_corrected_outage_of_any_operation),
         TEST(a_refused_replica_is_time_below_the_desired_count),

@@ -14,24 +14,30 @@ static int64_t newest_timestamp_us(const struct noted_state *note)
 }
 
 /* If the controller's clock was set back, its earlier notes lie in the future. But the new time may be the
- * wrong one, so it does not count if it precedes a timestamp from Kubernetes. */
-static void follow_clock_back(struct noted_state *notes, size_t count)
+ * wrong one, so it does not count if it precedes a timestamp from Kubernetes. If a clock that was behind was
+ * corrected during an outage, that timestamp is the start of the outage. */
+static void follow_clock(struct noted_state *notes, size_t count)
 {
     CLEANUP_FREE int64_t *proven_us = xcalloc(count, sizeof *proven_us);
     for (size_t i = 0; i < count; i++)
         proven_us[i] = MAX(i > 0 ? proven_us[i - 1] : 0, newest_timestamp_us(&notes[i]));
-    int64_t limit_us = INT64_MAX;
+    int64_t limit_us = INT64_MAX, up_us = 0;
     for (size_t i = count; i-- > 0;) {
         if (notes[i].noted_us >= proven_us[i])
             limit_us = MIN(limit_us, notes[i].noted_us);
         notes[i].noted_us = MIN(notes[i].noted_us, limit_us);
         notes[i].since_us = MIN(notes[i].since_us, limit_us);
+        int64_t stamp_us = newest_timestamp_us(&notes[i]), behind_us = stamp_us - notes[i].noted_us;
+        if (notes[i].is_ready)
+            up_us = behind_us < SLACK_US ? notes[i].since_us : 0;
+        else if (behind_us > WRONG_CLOCK_US && stamp_us < up_us)
+            notes[i].since_us = MAX(notes[i].since_us, stamp_us);
     }
 }
 
 void members_correct_times(struct noted_state *notes, size_t count)
 {
-    follow_clock_back(notes, count);
+    follow_clock(notes, count);
     /* With a clock that is ahead, a new pod's timestamp can precede the old pod's absence. */
     int64_t latest_us = 0;
     for (size_t i = 0; i < count; i++)

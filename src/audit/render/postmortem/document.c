@@ -198,7 +198,6 @@ void document_text(struct document *document, const char *format, ...)
 
 void document_begin(struct document *document, const char *title, const char *headline)
 {
-
     if (document->is_terminal) {
         add_text(document, headline ?: title);
         if (headline) {
