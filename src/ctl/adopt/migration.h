@@ -42,8 +42,8 @@ bool migration_means(const cJSON *revision, const cJSON *set);
 /* The StatefulSet's manifest backup, annotated as adopted. neoset, if not NULL, becomes its owner. */
 cJSON *migration_kept(const cJSON *statefulset, const cJSON *neoset);
 
-/* Whether the StatefulSet belongs to a Helm release that does not use server-side apply. */
-bool migration_helm_is_client_side(const cJSON *statefulset);
+/* Whether the StatefulSet belongs to a Helm release. Argo CD keeps no release. */
+bool migration_is_helm_release(const cJSON *statefulset);
 /* If set belongs to a Helm release, annotates it so that no upgrade or rollback to the other kind deletes it.
  */
 void migration_protect_from_helm(cJSON *set);

@@ -32,7 +32,7 @@ static void the_plan_writes_nothing(void **state)
         {HELM ADOPT DRY, DONE, "", "note *Helm|gets the NeoSet"},
         {HELM
          "from get sts: respond metadata: {managedFields: [{manager: helm, operation: Apply}]};" ADOPT DRY,
-         DONE, "", "note *Helm|!gets the NeoSet"},
+         DONE, "", "note *Helm|gets the NeoSet"},
         {ARGO_CD ADOPT DRY, DONE, "", "are annotated first"},
         {"from dry create neoset: respond metadata: {creationTimestamp: null};" ADOPT DRY, DONE, "",
          "!not yet"},

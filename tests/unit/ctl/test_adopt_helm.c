@@ -163,12 +163,18 @@ static void the_write_resumes_and_a_rejection_is_a_warning(void **state)
     check_release(release, rows, ARRAY_SIZE(rows));
 }
 
-static void a_record_that_needs_no_write_or_lacks_the_set_stays(void **state)
+static void a_release_with_server_side_apply_gets_the_neoset_for_a_rollback(void **state)
 {
     (void)state;
-    CLEANUP_JSON cJSON *server_side = release_with(MANIFEST, ""), *other = release_with(OTHERS, "");
-    json_add_str(server_side, "apply_method", "ssa");
-    check_release(server_side, &(struct row){ADOPT, DONE, BEFORE UNPAUSE, "!Warning|" ADOPTED}, 1);
+    CLEANUP_JSON cJSON *release = release_with(MANIFEST, "");
+    json_add_str(release, "apply_method", "ssa");
+    check_release(release, &(struct row){ADOPT, DONE, BEFORE RECORD "; " UNPAUSE, "!Warning|" ADOPTED}, 1);
+}
+
+static void a_record_that_lacks_the_set_stays(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *other = release_with(OTHERS, "");
     check_release(other, &(struct row){ADOPT, DONE, BEFORE UNPAUSE, NOT_UPDATED "*lacks the set|" ADOPTED},
                   1);
 }
@@ -214,7 +220,8 @@ int main(void)
         cmocka_unit_test(the_record_gets_the_neoset_and_is_restored_exactly),
         cmocka_unit_test(the_write_resumes_and_a_rejection_is_a_warning),
         cmocka_unit_test(a_neoset_that_a_failed_rollback_never_created_gets_the_running_spec),
-        cmocka_unit_test(a_record_that_needs_no_write_or_lacks_the_set_stays),
+        cmocka_unit_test(a_release_with_server_side_apply_gets_the_neoset_for_a_rollback),
+        cmocka_unit_test(a_record_that_lacks_the_set_stays),
         cmocka_unit_test(a_chart_that_looks_up_a_statefulset_is_refused),
         cmocka_unit_test(only_a_call_in_an_action_is_a_lookup),
     };
