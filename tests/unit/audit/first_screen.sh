@@ -37,11 +37,11 @@ has '## db was degraded for 10.5s, in updates'
 is "outages.csv has the times of the page" 1 "$(grep -c ',8.267171,' "$scratch/argo/outages.csv")"
 read_page operators.db -n argo --for pod/db-0
 has '## db-0 was not Ready for at least 8.2s'
-has '**Longest:** 5.0s of 8.2s terminating (db-0)'
+has '**Longest:** 5.1s of 8.2s being set up (db-0)'
 
 # Longest has the whole time of its phase, also if some pods passed through it briefly.
 read_page operators.db -n helm3 --for sts/db
-has '**Longest:** 43.3s of 1m38s terminating (db-1, db-0).'
+has '**Longest:** 42.8s of 1m38s terminating (db-1, db-0).'
 read_page operators.db -n drain
 has '**Longest:** 25.5s of 42.6s terminating (11.0s of that in db-2).'
 

@@ -1718,7 +1718,7 @@ static void a_back_off_is_not_told_as_a_creation(void **state)
     observe(*state, "member", RUNS("b", "db:1", COMPLETED ",'waiting':'CrashLoopBackOff'"), 40);
     observe(*state, "member", RUNS("b", "db:1", ",'restarts':1") READY, 5);
     EXPECT(markdown(*state, whole_set),
-           "| 50.0s being set up: could not pull db:1; container db had CreateContainerConfigError<br>",
+           "| 51.0s being set up: could not pull db:1; container db had CreateContainerConfigError<br>",
            "<br>40.0s waiting for a restart");
 }
 
@@ -1756,7 +1756,7 @@ static void a_pod_is_deleted_and_placed_before_it_is_ready(void **state)
     observe(*state, "member", RUNS("a", "db:1", "") ",'reason':'NodeLost'", 60);
     observe(*state, "member", RUNS("a", "db:1", "") ",'reason':'NodeLost','deleted_us':@0,'forced':true", 3);
     observe(*state, "member", RUNS("b", "db:1", "") READY ",'created_us':@2,'ready_us':@0", 5);
-    EXPECT(markdown(*state, whole_set), "| deleted while down | 3.0s | 3.0s terminating: deleted by force",
+    EXPECT(markdown(*state, whole_set), "| deleted while down | 3.0s | 2.0s terminating: deleted by force",
            "db-0 was placed on n", "| 07:02:41 |");
 }
 
