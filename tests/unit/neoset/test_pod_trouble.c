@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 /* In status, ' stands for ". */
-static void assert_trouble(const char *status, const char *expected)
+static struct cached_pod *pod_with(struct intern *pool, const char *status)
 {
     CLEANUP_FREE char *text = xasprintf("{'metadata':{'name':'db-0','generation':2},'spec':{'containers':[{"
                                         "'name':'db'}],'initContainers':[{'name':'init'}]},'status':{%s}}",
@@ -21,8 +21,13 @@ static void assert_trouble(const char *status, const char *expected)
         *quote = '"';
     CLEANUP_JSON cJSON *object = NULL;
     assert_int_equal(json_parse(text, strlen(text), &object, NULL), 0);
+    return cached_pod_make(pool, object);
+}
+
+static void assert_trouble(const char *status, const char *expected)
+{
     struct intern *pool = intern_make();
-    struct cached_pod *pod = cached_pod_make(pool, object);
+    struct cached_pod *pod = pod_with(pool, status);
     const struct pod_trouble *trouble = pod->trouble;
     CLEANUP_FREE char *found = trouble
                                    ? xasprintf("%s %s %d", trouble->container ? trouble->container : "pod",
@@ -64,6 +69,26 @@ static void starts_and_old_failures_are_not(void **state)
     assert_trouble("'observedGeneration':1," MAIN("{'waiting':{'reason':'ErrImagePull'}}"), "");
 }
 
+#define WAITS_AFTER_EXIT(reason, message)                                                                    \
+    MAIN("{'waiting':{'reason':'" reason "','message':'" message "'}},"                                      \
+         "'lastState':{'terminated':{'exitCode':3}}")
+
+static void assert_detail(const char *status, const char *expected)
+{
+    struct intern *pool = intern_make();
+    struct cached_pod *pod = pod_with(pool, status);
+    assert_string_equal(pod->containers[0].trouble, expected);
+    cached_pod_free(pod);
+    intern_free(pool);
+}
+
+static void a_failed_pull_does_not_quote_the_previous_exit(void **state)
+{
+    (void)state;
+    assert_detail(WAITS_AFTER_EXIT("ErrImagePull", "dial tcp: connection refused"), "connection refused");
+    assert_detail(WAITS_AFTER_EXIT("CrashLoopBackOff", "back-off 40s"), "exit code 3; back-off 40s");
+}
+
 static void records_are_limited_and_hold_no_free_text(void **state)
 {
     (void)state;
@@ -97,6 +122,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(failures_are_trouble),
         cmocka_unit_test(starts_and_old_failures_are_not),
+        cmocka_unit_test(a_failed_pull_does_not_quote_the_previous_exit),
         cmocka_unit_test(records_are_limited_and_hold_no_free_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
