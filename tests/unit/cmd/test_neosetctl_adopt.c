@@ -463,6 +463,7 @@ static void wrong_words_name_the_right_ones(void **state)
 {
     struct stage *stage = *state;
     expect_run(stage, "adopt db", 64, NULL, "neosetctl adopt statefulset/NAME");
+    expect_run(stage, "adopt --undo", 64, NULL, "--undo NAME");
     expect_run(stage, "adopt pod/db-0", 64, NULL, "adopt takes a StatefulSet");
     expect_run(stage, "adopt statefulset/db -o yaml", 64, NULL, "requires --dry-run");
     expect_run(stage, "adopt statefulset/db --timeout soon", 64, NULL, "--timeout");
