@@ -21,7 +21,11 @@ wait_until 120 completed db
 assert uids_are db "$uids"
 assert restarts_are db 1 1 1
 And the journal calls each write applied that the server accepted, also if its response was never read
-applied_are() { is "$2" "$("$build/neoset-audit" export steps --journal "$journal" -o jsonl |
-    gojq -s --arg action "$1" 'map(select(.action == $action and .outcome == "applied")) | length')"; }
-wait_until applied_are update-in-place 3
-wait_until applied_are gate 9
+applied() { "$build/neoset-audit" export steps --journal "$journal" -o jsonl | gojq -r "select(.outcome == \"applied\") | .$1"; }
+accepted() { audit_of_story | gojq -r 'select(.responseStatus.code < 300) | .auditID | capture("^neo-(?<key>[0-9a-f]+-[0-9]+)-").key'; }
+accepted_are_applied() { is '' "$(comm -23 <(accepted | sort -u) <(applied key | sort))"; }
+wait_until accepted_are_applied
+assert is 3 "$(applied action | grep -cx update-in-place)"
+# Each gate opens twice and closes once. It closes again if a kubelet is slow to stop the container.
+assert test "$(applied action | grep -cx gate)" -ge 9
+assert test "$(accepted | wc -l)" -ge 12
