@@ -70,9 +70,9 @@ argocd_patch() { kubectl patch application "$tool" -n argocd --type merge -p "$1
 argocd_suspend() { argocd_patch '{"spec": {"syncPolicy": {"automated": null}}}'; }
 argocd_resume() { argocd_patch '{"spec": {"syncPolicy": {"automated": {"prune": true, "selfHeal": true}}}}'; }
 # One retry, because a sync that fails holds back the next commit until it gives up.
-argocd_prune_last() {
-    argocd_patch "$(kubectl get application "$tool" -n argocd -o json |
-        jq '{spec: {syncPolicy: {syncOptions: (.spec.syncPolicy.syncOptions + ["PruneLast=true"]), retry: {limit: 1}}}}')"
+argocd_prune_last() { # true|false
+    argocd_patch "$(kubectl get application "$tool" -n argocd -o json | jq --arg option "PruneLast=$1" \
+        '{spec: {syncPolicy: {syncOptions: ((.spec.syncPolicy.syncOptions // []) - ["PruneLast=true"] + [$option]), retry: {limit: 1}}}}')"
 }
 # The default of server-side diff, which suits a StatefulSet but not a NeoSet.
 argocd_ignore_mutations() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/compare-options=ServerSideDiff=true; }
