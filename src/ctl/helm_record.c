@@ -95,3 +95,14 @@ char *helm_record_encode(const cJSON *release)
     CLEANUP_FREE char *encoded = kube_base64_encode_bytes(bytes, stream.total_out);
     return kube_base64_encode(encoded);
 }
+
+char *helm_record_original(const char *document)
+{
+    const char *at = strstr(document, "\n" HELM_ORIGINAL_LINE);
+    if (!at)
+        return NULL;
+    CLEANUP_FREE char *line = xstrndup(at + 1, strcspn(at + 1, "\n"));
+    char *original = NULL;
+    (void)kube_base64_decode(strrchr(line, ' ') + 1, "the release", &original, NULL);
+    return original;
+}

@@ -10,6 +10,8 @@
 #define HELM_RELEASE_NAMESPACE "meta.helm.sh/release-namespace"
 /* Helm begins each document of the manifest with this comment and the name of its template. */
 #define HELM_SOURCE_LINE "# Source: "
+/* In a document that `adopt` has converted, the set's name and the original in base64 follow this comment. */
+#define HELM_ORIGINAL_LINE "# Before neosetctl adopt: "
 enum { HELM_RECORD_BYTES_MAX = 64 << 20 };
 
 /* The Secrets of the object's release, or NULL if it has no release or the user may not list them. The caller
@@ -21,3 +23,5 @@ const cJSON *helm_record_current(const cJSON *secrets);
 cJSON *helm_record_decode(const cJSON *secret);
 /* The value of the Secret's data.release. The caller frees it. */
 char *helm_record_encode(const cJSON *release);
+/* That original of a document, or NULL if it has none. The caller frees it. */
+char *helm_record_original(const char *document);

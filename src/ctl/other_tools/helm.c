@@ -18,11 +18,11 @@ static bool is_damaged(const yaml_event_t *event)
     return *value == ' ' || strstr(value, "\n ") || strstr(value, "\n\t");
 }
 
-static bool has_damaged_value(const char *text, size_t length)
+static bool has_damaged_value(const char *text)
 {
     yaml_parser_t parser;
     ENSURE(yaml_parser_initialize(&parser));
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
     bool is_found = false, is_over = false;
     for (yaml_event_t event; !is_found && !is_over && yaml_parser_parse(&parser, &event);) {
         is_found = is_damaged(&event);
@@ -38,7 +38,9 @@ static void add_damaged_templates(cJSON *names, const char *text)
     for (const char *at = strstr(text, HELM_SOURCE_LINE); at;) {
         const char *next = strstr(at, "\n" HELM_SOURCE_LINE), *start = at + strlen(HELM_SOURCE_LINE);
         CLEANUP_FREE char *name = xstrndup(start, strcspn(start, "\r\n"));
-        if (!json_has_str(names, name) && has_damaged_value(at, next ? (size_t)(next - at) : strlen(at)))
+        CLEANUP_FREE char *document = next ? xstrndup(at, (size_t)(next - at)) : xstrdup(at);
+        CLEANUP_FREE char *original = helm_record_original(document);
+        if (!json_has_str(names, name) && has_damaged_value(original ?: document))
             json_append_str(names, name);
         at = next ? next + 1 : NULL;
     }
