@@ -22,10 +22,11 @@ assert uids_are db "$uids"
 assert restarts_are db 1 1 1
 And the journal calls each write applied that the server accepted, also if its response was never read
 applied() { "$build/neoset-audit" export steps --journal "$journal" -o jsonl | gojq -r "select(.outcome == \"applied\") | .$1"; }
-accepted() { audit_of_story | gojq -r 'select(.responseStatus.code < 300) | .auditID | capture("^neo-(?<key>[0-9a-f]+-[0-9]+)-").key'; }
-accepted_are_applied() { is '' "$(comm -23 <(accepted | sort -u) <(applied key | sort))"; }
+answered() { audit_of_story | gojq -r "select(.responseStatus.code | $1)"' | .auditID | capture("^neo-(?<key>[0-9a-f]+-[0-9]+)-").key' | sort -u; }
+accepted_are_applied() { is '' "$(comm -23 <(answered '. < 300') <(applied key | sort))"; }
 wait_until accepted_are_applied
+And no other, unless it died before the server answered
+assert is '' "$(comm -13 <(answered '. < 300 or . == 504') <(applied key | sort))"
 assert is 3 "$(applied action | grep -cx update-in-place)"
 # Each gate opens twice and closes once. It closes again if a kubelet is slow to stop the container.
 assert test "$(applied action | grep -cx gate)" -ge 9
-assert test "$(accepted | wc -l)" -ge 12
