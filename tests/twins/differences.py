@@ -95,6 +95,9 @@ ANNOTATION = "Under `InPlace`, a changed annotation restarts nothing."
 BROKEN_POD = "Under `Parallel`, one broken pod holds the update of healthy ones."
 RETENTION = "A changed `whenDeleted` applies at once, also while a pod is not Ready."
 
+# The minor version of Kubernetes from which a StatefulSet does the same.
+GONE_FROM = {BROKEN_POD: 37}
+
 DIFFERENCES = {
     NEW_POD: new_pod_starts_on_current_revision,
     FIX: fix_reaches_failing_pods,

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from api import NotJudged
 from cluster import Cluster
 from compare import Harm
+from differences import GONE_FROM
 from generate import generate, generate_coupled
 from pinned import PINNED
 from play import play
@@ -66,6 +67,8 @@ class Session:
         self.cluster, self.pairs = cluster, arguments.pairs
         self.kind = "StatefulSet" if arguments.control else "NeoSet"
         self.is_verbose = arguments.verbose or len(arguments.situations) == 1
+        minor = int(cluster.api.call("GET", "/version")["minor"])
+        self.gone = {row for row, since in GONE_FROM.items() if minor >= since}
 
     def complaint(self, outcome):
         if outcome.error:
@@ -73,7 +76,7 @@ class Session:
         if outcome.faults:
             return f"the {self.kind} {outcome.faults[0]}"
         expected = outcome.situation.shows
-        if self.kind == "NeoSet" and expected and expected not in outcome.differences:
+        if self.kind == "NeoSet" and expected and expected not in self.gone.union(outcome.differences):
             return f"this difference did not appear: {expected}"
         return None
 
