@@ -59,8 +59,9 @@ class Scene:
             counts.write_text(json.dumps([entry | fields for entry in json.loads(counts.read_text())]))
 
     def start(self, *flags: str) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.address = f"127.0.0.1:{free.getsockname()[1]}"
+        # On 127.0.0.1, another cell's connection could take the port before the controller listens.
+        with socket.create_server(("127.0.0.2", 0)) as free:
+            self.address = f"127.0.0.2:{free.getsockname()[1]}"
         namespace = self.cluster.namespace
         self.cluster.controller = self.cluster.spawn("controller.log", [
             *self.launcher, f"{BUILD}/fake/neoset-controller", "-n", namespace, f"--listen={self.address}",
