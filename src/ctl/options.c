@@ -184,7 +184,7 @@ static const struct option_command commands[] = {
     [INDEX_ADOPT] =
         {.name = "adopt",
          .heading = "Migrate and repair",
-         .arguments = "(statefulset/NAME | --undo NAME)",
+         .arguments = "statefulset/NAME (or --undo NAME)",
          .help = "turn a StatefulSet into a NeoSet without restarting its pods",
          .more =
              "Checks the conversion with server-side dry runs first. Then creates a paused NeoSet, backs up "
