@@ -79,7 +79,7 @@ class Hook(InPlace):
 class GitLabCore(InPlace):
     """A request's image stands for its chart version. Charts are the recordings of tests/release/renders."""
     old, same, newer = Request("app:v18.7.1"), Request("app:v18.8.4"), Request("app:v18.9.1")
-    is_downgrade = is_held = False
+    is_downgrade = is_held = is_refused = False
 
     @staticmethod
     def chart_of(request: Request) -> str:
@@ -135,9 +135,27 @@ class GitLabCore(InPlace):
         self.cluster.patch("GitLabCore", "gitlab", {"metadata": {"finalizers": None}})
         eventually(self.check_workload)
         self.deploy(self.same)
+        installed = self.cluster.all("ConfigMap")["gitlab-chart-info"]["data"]["gitlabChartVersion"]
+        self.is_refused = installed != self.chart_of(self.same)
 
     def lose_pod(self) -> None:
         self.cluster.delete("Pod", "gitlab-gitaly-0")
+
+    def resume(self) -> None:
+        """Follows the message of a refusal: takes over the installed version, and then upgrades."""
+        if self.is_refused:
+            self.start_controller()
+            eventually(self.check_refusal)
+            super().deploy(self.old)
+            eventually(self.check_workload)
+            self.cluster.stop_controller()
+            self.deploy(self.same)
+        super().resume()
+
+    def check_refusal(self) -> None:
+        conditions = self.cluster.all("GitLabCore")["gitlab"].get("status", {}).get("conditions", [])
+        require(any(each["reason"] == "TakeoverRefused" for each in conditions), f"the status is {conditions}")
+        require(not self.workloads() and not self.cluster.all("Deployment"), "the refused version runs")
 
     def check_workload(self) -> None:
         core = self.cluster.all("GitLabCore").get("gitlab")
@@ -171,6 +189,8 @@ class GitLabCore(InPlace):
             eventually(lambda: require(not self.cluster.all("Job"), "a Job is left"))
         is_upgraded = not self.was_deleted and self.wanted is not self.old
         outcomes = [row["outcome"] for row in self.journal.operations() if row["kind"] == "upgrade"]
+        if self.is_refused:  # the last upgrade is that of the new GitLabCore
+            require(outcomes.pop() == "completed", "the upgrade after the takeover is not completed")
         # The status may be the only proof of the last write, and may be gone.
         require(self.had_arrived or is_upgraded == ("completed" in outcomes), f"the upgrade's outcome is {outcomes}")
         if not self.was_deleted:
