@@ -137,17 +137,26 @@ static const struct noted_state *before_update(const struct run *run)
     return before && str_equal(before->uid, run->first->uid) ? before : NULL;
 }
 
+static bool predates_its_revision(const struct blaming *blaming, const struct noted_state *state)
+{
+    const struct action *release = rollouts_last(blaming->incidents, blaming->workload, state->since_us);
+    return release && str_equal(release->revision, state->revision) &&
+           state->created_us + US_PER_S <= release->time.since_us;
+}
+
 /* Example: a fix reaches a pod in a crash loop, and the kubelet then reports one more exit of the old image.
  */
-static bool is_exit_of_earlier_revision(const struct run *run, const struct noted_state *state,
+static bool is_exit_of_earlier_revision(const struct blaming *blaming, const struct run *run,
+                                        const struct noted_state *state,
                                         const struct member_container *failed)
 {
     if (run->first_ready && run->first_ready < state)
         return false;
-    /* A new pod's state before its update can be too brief for a note. Its closed readiness gate shows the
-     * update. */
+    /* A new pod's state before its update can be too brief for a note. Its closed readiness gate or its age
+     * shows the update. */
     const struct noted_state *before = before_update(run);
-    bool was_updated_while_down = before ? !before->is_ready : run->first->is_gated;
+    bool was_updated_while_down =
+        before ? !before->is_ready : run->first->is_gated || predates_its_revision(blaming, run->first);
     return was_updated_while_down && failed->started_us < run->first->since_us;
 }
 
@@ -156,7 +165,7 @@ static void container_exits(const struct blaming *blaming, const struct run *run
 {
     for (const struct noted_state *state = run->first; state <= run->last; state++) {
         const struct member_container *failed = state_find_failure(state);
-        if (failed && !is_exit_of_earlier_revision(run, state, failed) &&
+        if (failed && !is_exit_of_earlier_revision(blaming, run, state, failed) &&
             !is_excused(blaming, state, state->since_us))
             blame(blaming, run, failed->exit_reason ?: "Error", state->since_us);
     }
