@@ -195,9 +195,14 @@ static void pruned_days_that_were_once_wrong_are_right(void **state)
         47,  /* the workload's first note after another journal's term is its deletion */
         92,  /* a restarted recorder finds a pod whose notes are then removed */
         193, /* an incident begins with the last note that a term has left */
+        205, /* a new leader repeats a state that it saw in a term whose notes are removed */
+        207, /* it notes a flapping pod, and repeats only the last time down */
         283, /* only the part of the installation after a failover is left */
+        317, /* only a repeated state shows that an outage has ended */
+        325, /* the same in a good release, which must not get the time in between */
         381, /* pods are scaled away between another journal's term and the cut */
         441, /* the same, and they fail to start after it */
+        417, /* a repeated state is of a new pod, whose predecessor was down already */
     };
     for (size_t i = 0; i < ARRAY_SIZE(seeds); i++)
         assert_int_equal(play_pruned_day(seeds[i], false), 0);

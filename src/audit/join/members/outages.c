@@ -74,7 +74,6 @@ static struct pod_outage row_without_note(const struct member_down *down)
                                .pod = first->pod,
                                .owner = first->owner,
                                .node = (down->left ?: first)->node,
-                               .has_members = true,
                                .lacks_note = true,
                                .operation = {first->journal, 0},
                                .journal = first->journal,
@@ -100,7 +99,9 @@ static int64_t prefer_noted(int64_t at_us, int64_t noted_us)
 static void take_times(struct pod_outage *row, const struct noted_states *member,
                        const struct member_down *down)
 {
-    bool began_before_states = down == member->downs && down->outage && down->outage == member->found_outage;
+    /* A flapping pod can have served since its note began. */
+    bool began_before_states = down == member->downs && down->outage &&
+                               down->outage == member->found_outage && !down->outage->is_flapping;
     enum bound start = began_before_states && !row->is_open ? row->bound & BOUND_AT_LEAST : BOUND_EXACT;
     int64_t since_us = began_before_states ? MIN(down->since_us, row->down_us) : down->since_us;
     row->down_us = prefer_noted(since_us, row->down_us);
@@ -142,7 +143,8 @@ static void add_row(struct making *making, const struct workload *workload, cons
                     const struct member_down *down)
 {
     const struct pod_outage *note = down->outage;
-    if (note && !note->has_members)
+    /* Even before all members are known, a later state can end an outage whose last note is lost. */
+    if (note && !note->has_members && !(note->is_open && !down->is_open))
         return;
     /* Only a note can know that a pod which the states show as starting had served before. */
     if (!down->is_outage && (!note || has_outage(member, note)))
@@ -151,6 +153,7 @@ static void add_row(struct making *making, const struct workload *workload, cons
                   !record_overlaps(making->range, down->since_us, down->is_open ? 0 : down->until_us)))
         return;
     struct pod_outage row = note ? *note : row_without_note(down);
+    row.has_members = true;
     take_times(&row, member, down);
     bool is_first = note && making->row_counts[note - making->notes->outages]++ == 0;
     if (!is_first || note->is_flapping) {
