@@ -139,12 +139,18 @@ static bool is_scale_down(const struct member_down *down)
     return down->is_asked && down->is_removed && down->until_us - down->since_us < SLACK_US;
 }
 
+/* Even before all members are known, a later state can end an outage whose last note is lost. */
+static bool has_lost_its_end(const struct noted_states *member, const struct pod_outage *note)
+{
+    const struct member_down *last = member->down_count > 0 ? &member->downs[member->down_count - 1] : NULL;
+    return note->is_open && !(last && last->is_open && last->outage == note);
+}
+
 static void add_row(struct making *making, const struct workload *workload, const struct noted_states *member,
                     const struct member_down *down)
 {
     const struct pod_outage *note = down->outage;
-    /* Even before all members are known, a later state can end an outage whose last note is lost. */
-    if (note && !note->has_members && !(note->is_open && !down->is_open))
+    if (note && !note->has_members && !has_lost_its_end(member, note))
         return;
     /* Only a note can know that a pod which the states show as starting had served before. */
     if (!down->is_outage && (!note || has_outage(member, note)))
