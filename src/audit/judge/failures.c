@@ -139,6 +139,8 @@ static const struct noted_state *before_update(const struct run *run)
 
 static bool predates_its_revision(const struct blaming *blaming, const struct noted_state *state)
 {
+    if (owner_is_statefulset(blaming->workload->owner))
+        return false;
     const struct action *release = rollouts_last(blaming->incidents, blaming->workload, state->since_us);
     return release && str_equal(release->revision, state->revision) &&
            state->created_us + US_PER_S <= release->time.since_us;
