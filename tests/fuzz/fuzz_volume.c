@@ -42,9 +42,12 @@ static void fuzz_decide(const char *text, size_t length)
     if (json_parse(text, length, &tree, NULL) < 0 || !json_get(tree, "desired"))
         return;
     CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
-    volume_decide(&(struct volume_input){json_get(tree, "desired"), json_get(tree, "live"),
-                                         json_get(tree, "claims"), json_get(tree, "others"),
-                                         json_get(tree, "pods"), json_get(tree, "classes")},
+    volume_decide(&(struct volume_input){.desired = json_get(tree, "desired"),
+                                         .live = json_get(tree, "live"),
+                                         .claims = json_get(tree, "claims"),
+                                         .others = json_get(tree, "others"),
+                                         .pods = json_get(tree, "pods"),
+                                         .classes = json_get(tree, "classes")},
                   &decision);
     bool plan = decision.outcome == VOLUME_GROW;
     ENSURE(plan == (decision.grown.count > 0) && plan == decision.recreate);
