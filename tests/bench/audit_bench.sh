@@ -77,7 +77,7 @@ report "list, the newest 50" list --limit 50
 # shellcheck disable=SC2016 # for the inner shell
 first_rows=(sh -c '"$0" "$@" | head -n 20' "$audit" list --journal)
 measure "${first_rows[@]}" "$scratch/hundredth.db"
-audit="sh" against "list | head / a hundredth of the entries" "$cpu_ms" 200 64 "${first_rows[@]:1:4}"
+audit="sh" against "list piped to head / a hundredth of the entries" "$cpu_ms" 200 64 "${first_rows[@]:1:4}"
 report "list, 10,000 ids" list --limit 10000 -o name
 report "list, 10,000 rows" list --limit 10000
 report "list by object" list --for "NeoSet/$object"
