@@ -1,6 +1,6 @@
 module neoset/tests/e2e/tools/gitops
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/argoproj/argo-cd/v3 v3.2.11
