@@ -35,15 +35,11 @@ async function measure(owner, browser, rows) {
   return { load, 'change, median': changes[CHANGES / 2], 'change, worst': changes.at(-1), expand, filter };
 }
 
-const browser = await launchBrowser();
-const cleanups = [() => browser.close()];
-const owner = { after: (cleanup) => cleanups.unshift(cleanup) };
-try {
-  const few = await measure(owner, browser, 5);
-  const many = await measure(owner, browser, 500);
-  const ratio = Object.fromEntries(Object.keys(few).map((key) => [key, Number((many[key] / few[key]).toFixed(1))]));
-  console.table({ '5 rows (ms)': few, '500 rows (ms)': many, ratio });
-  console.log('Goal: a change shows within 2000 ms.');
-} finally {
-  for (const cleanup of cleanups) await cleanup();
-}
+await using cleanups = new AsyncDisposableStack();
+const browser = cleanups.use(await launchBrowser());
+const owner = { after: (cleanup) => cleanups.defer(cleanup) };
+const few = await measure(owner, browser, 5);
+const many = await measure(owner, browser, 500);
+const ratio = Object.fromEntries(Object.keys(few).map((key) => [key, Number((many[key] / few[key]).toFixed(1))]));
+console.table({ '5 rows (ms)': few, '500 rows (ms)': many, ratio });
+console.log('Goal: a change shows within 2000 ms.');

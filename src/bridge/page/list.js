@@ -39,7 +39,7 @@ export class List {
     }
     const { rank } = this.layout;
     let previous = this.table.children[0];
-    for (const row of [...rows].sort((a, b) => rank(a) - rank(b) || compare(a.namespace, b.namespace) || compare(a.name, b.name))) {
+    for (const row of rows.toSorted((a, b) => rank(a) - rank(b) || compare(a.namespace, b.namespace) || compare(a.name, b.name))) {
       const entry = this.#entries.get(keyOf(row)) ?? { body: element('tbody', ''), json: '', search: '', expanded: false };
       this.#entries.set(keyOf(row), entry);
       const json = JSON.stringify(row);

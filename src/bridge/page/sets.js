@@ -57,10 +57,7 @@ function tile(pod) {
 
 /** @param {Pod[]} pods */
 function tally(pods) {
-  /** @type {Map<string, number>} */
-  const states = new Map();
-  for (const { state } of pods) states.set(state, (states.get(state) ?? 0) + 1);
-  return [...states].map(([state, count]) => `${count} ${stateLabel(state)}`).join(', ');
+  return [...Map.groupBy(pods, (pod) => pod.state)].map(([state, group]) => `${group.length} ${stateLabel(state)}`).join(', ');
 }
 
 /** @param {number} minutes */
