@@ -12,7 +12,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 
 # --- where and how ---------------------------------------------------------------------------------------------
-# SAN=address,undefined  build with sanitizers        CC=clang  build with another compiler
+# SAN=address,undefined  build with sanitizers        CC=clang-22  build with another compiler
 # VARIANT=crash          with crash points and injected bugs (tests)
 # VARIANT=planted        with injected bugs only      VARIANT=nojournal  with a journal that does nothing (benchmarks)
 # BRIDGE=0               without GitLabCore, GitLabSecrets and the web page
@@ -21,11 +21,15 @@ BRIDGE ?= 1
 ifeq ($(filter 0 1,$(BRIDGE)),)
 $(error BRIDGE must be 0 or 1)
 endif
+# The scripts look for the default build in build/gcc, whichever compiler made it.
 ifeq ($(origin CC),default)
-CC := gcc
+CC := $(shell tools/compiler)
+COMPILER_NAME := gcc
+else
+COMPILER_NAME := $(notdir $(CC))
 endif
 comma := ,
-FLAVOUR := $(notdir $(CC))$(if $(SAN),-$(subst $(comma),+,$(SAN)))$(if $(VARIANT),-$(VARIANT))
+FLAVOUR := $(COMPILER_NAME)$(if $(SAN),-$(subst $(comma),+,$(SAN)))$(if $(VARIANT),-$(VARIANT))
 BUILD := build/$(FLAVOUR)
 # The same build without VARIANT. A variant reuses its objects and generated headers.
 BASE := $(BUILD:%-$(VARIANT)=%)
@@ -45,7 +49,7 @@ CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BASE)/gen
 # _FORTIFY_SOURCE needs optimization, so whoever sets CFLAGS decides on both. Some compilers predefine it.
 FORTIFY := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 CFLAGS ?= $(if $(SAN),-O1 -g1,-O2 -g $(FORTIFY))
-ALL_CFLAGS = -std=gnu17 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(PACKAGE_CFLAGS)
+ALL_CFLAGS = -std=gnu23 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(PACKAGE_CFLAGS)
 PACKAGE_CFLAGS := $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g')
 LDLIBS := $(shell pkg-config --libs $(PACKAGES) 2>/dev/null) -lm -lpthread
 LDFLAGS += -Wl,--as-needed,-z,relro,-z,now
@@ -88,7 +92,7 @@ $(BUILD)/libneoset.a: $(GUARD_LISTS)
 LDFLAGS += --coverage
 endif
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
-GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/extract_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(BASE)/gen/postmortem_style.h \
+GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h \
              $(BASE)/gen/crds.h $(BASE)/gen/presets.h $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
 LIBRARY := $(BUILD)/libneoset.a
 KUBESIM_LIBRARY := $(BUILD)/libkubesim.a
@@ -195,10 +199,6 @@ $(BASE)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.
 	@mkdir -p $(@D)
 	@tools/embed-sql migrations > $@.new && mv $@.new $@
 
-$(BASE)/gen/extract_sql.h: tools/embed-script src/journal/read/extract.sql
-	@mkdir -p $(@D)
-	@tools/embed-script --header extract_sql src/journal/read/extract.sql > $@.new && mv $@.new $@
-
 $(BASE)/gen/resize_script.h: tools/embed-script src/volume/job/resize.sh src/volume/job/resize.jq
 	@mkdir -p $(@D)
 	@tools/embed-script --header resize_script src/volume/job/resize.sh > $@.new && mv $@.new $@
@@ -219,8 +219,6 @@ $(BASE)/gen/presets.h: tools/embed-script deploy/presets $(PRESET_NAMES:%=deploy
 	   done; echo '};'; } > $@.new && mv $@.new $@
 
 $(BASE)/gen/bridge_page.h: tools/embed-page $(wildcard $(addprefix src/bridge/page/*.,html css js svg))
-$(BASE)/gen/postmortem_style.h: tools/embed-page src/audit/render/postmortem/style.css
-$(BASE)/gen/bridge_page.h $(BASE)/gen/postmortem_style.h:
 	@mkdir -p $(@D)
 	@$^ > $@.new && mv $@.new $@
 
@@ -488,7 +486,7 @@ $(BENCHES): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LI
 
 # Fuzzers: one program a layer, the parser chosen by FUZZ_MODE. FUZZ_SECONDS is for each parser.
 FUZZ_SECONDS ?= 10
-FUZZ_BUILD := CC=clang SAN=fuzzer-no-link,address,undefined
+FUZZ_BUILD := CC=clang-22 SAN=fuzzer-no-link,address,undefined
 .PHONY: fuzz fuzzers fuzzers-now
 fuzzers:
 	$(call with_deps,lint,fuzzers-now $(FUZZ_BUILD))

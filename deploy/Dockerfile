@@ -4,7 +4,7 @@
 # For the archive of `make portable`, give --target portable --output DIR.
 
 # This is Debian 12 with Go, which builds Helm and kubectl. The Makefile installs the other packages.
-FROM golang:1.26-bookworm AS source
+FROM golang:1.27-bookworm AS source
 WORKDIR /src
 COPY . .
 ARG SOURCE_URL=

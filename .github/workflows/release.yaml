@@ -17,12 +17,12 @@ jobs:
       contents: read
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make && git config --system safe.directory "$PWD"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v5 # builds the image's Helm
+      - uses: actions/setup-go@v6 # builds the image's Helm
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - run: make check
       - run: make packages OUT=build/packages
@@ -33,7 +33,7 @@ jobs:
           REGISTRY: ${{ vars.REGISTRY }}
           REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: build/packages
@@ -43,7 +43,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: packages
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --notes "See deploy/CHANGELOG.md." ./*

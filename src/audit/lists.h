@@ -10,7 +10,7 @@
     do {                                                                                                     \
         size_t kept_ = 0;                                                                                    \
         for (size_t index_ = 0; index_ < (count); index_++) {                                                \
-            const __typeof__(*(items)) *(item) = &(items)[index_];                                           \
+            const typeof(*(items)) *(item) = &(items)[index_];                                               \
             if (condition)                                                                                   \
                 (items)[kept_++] = *(item);                                                                  \
         }                                                                                                    \
@@ -27,7 +27,7 @@
         size_t low_ = 0;                                                                                     \
         for (size_t high_ = (count); low_ < high_;) {                                                        \
             size_t middle_ = low_ + (high_ - low_) / 2;                                                      \
-            const __typeof__(*(items)) *(item) = &(items)[middle_];                                          \
+            const typeof(*(items)) *(item) = &(items)[middle_];                                              \
             if (condition)                                                                                   \
                 low_ = middle_ + 1;                                                                          \
             else                                                                                             \
@@ -39,10 +39,10 @@
 /* Empties a table of uthash, and calls free_item() for each of its items. */
 #define FREE_TABLE(table, free_item)                                                                         \
     do {                                                                                                     \
-        __typeof__(table) next_ = (table);                                                                   \
+        typeof(table) next_ = (table);                                                                       \
         HASH_CLEAR(hh, table);                                                                               \
         while (next_) {                                                                                      \
-            __typeof__(table) item_ = next_;                                                                 \
+            typeof(table) item_ = next_;                                                                     \
             next_ = item_->hh.next;                                                                          \
             (free_item)(item_);                                                                              \
         }                                                                                                    \

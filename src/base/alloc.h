@@ -5,7 +5,6 @@
 #pragma once
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -28,10 +27,10 @@ char *xvasprintf(const char *format, va_list args) __attribute__((format(printf,
  * is count rounded up to a power of two. So the array must start as NULL and grow in no other way. */
 #define APPEND(items, count, ...)                                                                            \
     ({                                                                                                       \
-        __typeof__(*(items)) appended_ = (__VA_ARGS__);                                                      \
-        (items) = array_make_room((items), (count), sizeof(__typeof__(*(items))));                           \
+        typeof(*(items)) appended_ = (__VA_ARGS__);                                                          \
+        (items) = array_make_room((items), (count), sizeof(typeof(*(items))));                               \
         (items)[(count)++] = appended_;                                                                      \
-        &(items)[(count)-1];                                                                                 \
+        &(items)[(count) - 1];                                                                               \
     })
 void *array_make_room(void *items, size_t count, size_t size);
 
@@ -65,7 +64,7 @@ char *str_shell_word(const char *text);
 bool str_has_control_character(const char *text);
 
 /* Ends the process with a sentence on stderr: for broken invariants, never for bad input. */
-_Noreturn void die_invariant(const char *what, const char *file, int line);
+[[noreturn]] void die_invariant(const char *what, const char *file, int line);
 
 /* Assertions stay on in production. PRE: what the caller owes; POST: what we owe; ENSURE: in between. */
 #define PRE(condition) ((condition) ? (void)0 : die_invariant("PRE " #condition, __FILE__, __LINE__))
@@ -86,14 +85,14 @@ _Noreturn void die_invariant(const char *what, const char *file, int line);
 #endif
 #define PICK_NUMBERED(a, compare, b, n)                                                                      \
     ({                                                                                                       \
-        __typeof__(1 ? (a) : (b)) first_##n = (a), second_##n = (b);                                         \
+        typeof(1 ? (a) : (b)) first_##n = (a), second_##n = (b);                                             \
         first_##n compare second_##n ? first_##n : second_##n;                                               \
     })
 
 /* Hands a pointer over: the variable is NULL afterwards. */
 #define STEAL(pointer)                                                                                       \
     ({                                                                                                       \
-        __typeof__(pointer) stolen_ = (pointer);                                                             \
+        typeof(pointer) stolen_ = (pointer);                                                                 \
         (pointer) = NULL;                                                                                    \
         stolen_;                                                                                             \
     })

@@ -3,8 +3,8 @@
 
 enum { CHUNK_MIN = 512, CHUNK_MAX = 32 * 1024 };
 
-_Static_assert(sizeof(struct json_chunk) % _Alignof(cJSON) == 0, "blocks are aligned for nodes");
-_Static_assert(sizeof(struct json_block) % _Alignof(cJSON) == 0, "what is in them too");
+static_assert(sizeof(struct json_chunk) % alignof(cJSON) == 0, "blocks are aligned for nodes");
+static_assert(sizeof(struct json_block) % alignof(cJSON) == 0, "what is in them too");
 
 static inline void chunk_release(struct json_chunk *chunk)
 {
@@ -45,7 +45,7 @@ void json_memory_done(struct json_memory *memory)
  * thread that ends loses its spares, but ours last as long as the process. */
 enum { SMALL_SIZE = 128, SPARES_MAX = 512 };
 static struct json_chunk small_block;
-static _Thread_local struct {
+static thread_local struct {
     struct json_block *blocks[SPARES_MAX];
     size_t count;
 } spares;

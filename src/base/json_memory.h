@@ -50,7 +50,7 @@ void json_memory_grow(struct json_memory *memory, size_t needed);
 static inline size_t json_block_size(size_t size)
 {
     ENSURE(size <= SIZE_MAX / 2);
-    return sizeof(struct json_block) + ((size + _Alignof(cJSON) - 1) & ~(_Alignof(cJSON) - 1));
+    return sizeof(struct json_block) + ((size + alignof(cJSON) - 1) & ~(alignof(cJSON) - 1));
 }
 
 static inline cJSON *json_begin_node(void *bytes, int type, size_t key_size, size_t text_size)

@@ -136,7 +136,7 @@ void sheet_add_shown(struct buf *out, struct sheet *sheet, const struct sheet_co
             buf_add_int64(out, cell->number);
             break;
         }
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case SHEET_TEXT:
     case SHEET_DECIMAL:
     case SHEET_DETAIL:

@@ -40,7 +40,7 @@ bool crash_is_due(struct env *env, const char *edge, const char *step_kind, cons
     return ++passages == n;
 }
 
-_Noreturn void crash_now(void)
+[[noreturn]] void crash_now(void)
 {
     for (;;)
         raise(SIGKILL);

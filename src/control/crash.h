@@ -24,7 +24,7 @@
 void crash_point(struct env *env, const char *edge, const char *step_kind, const char *name);
 /* Counts the point as crash_point() does, but only returns whether to crash. */
 bool crash_is_due(struct env *env, const char *edge, const char *step_kind, const char *name);
-_Noreturn void crash_now(void);
+[[noreturn]] void crash_now(void);
 
 /* For simulated processes: calls the hook at each crash point and ignores NEOSET_CRASH. The hook's owner ends
  * the process after the current event. Until then no request is sent and no commit begins. NULL removes the

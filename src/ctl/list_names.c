@@ -65,7 +65,7 @@ static void list_each(struct env *env, struct kube_client *client, const struct 
 {
     const char *namespace = option_text(query->options, "namespace");
     if (!namespace || !*namespace)
-    namespace = query->defaults_to_all ? NULL : kube_client_config(client)->namespace;
+        namespace = query->defaults_to_all ? NULL : kube_client_config(client)->namespace;
     struct listing listing = {.env = env};
     listing.timer = env_timer_start(env, LIMIT_US, timed_out, &listing);
     for (size_t i = 0; i < query->count && listing.timer; i++) {

@@ -3,7 +3,6 @@
  * How an address to listen on is written. Looks no name up, and binds nothing. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 /* "ADDRESS:PORT" with a literal IPv4, [IPv6] or localhost. ":PORT" gives the IPv4 wildcard. */

@@ -9,7 +9,7 @@
 enum { HANDLER_STACK_BYTES = 128 * 1024, EXIT_SIGNAL = 128 };
 
 /* These are globals because a signal handler has no context. */
-static _Thread_local char *volatile current;
+static thread_local char *volatile current;
 static const char *crash_path, *crash_version;
 static struct sigaction earlier_actions[NSIG];
 

@@ -52,8 +52,8 @@ static bool write_body(void *output, const void *bytes, size_t length)
 
 /* The child dies with its client's thread, or of SIGALRM at the limit. It exits with 0 if the body is whole.
  */
-static _Noreturn void produce(const struct server *server, const struct download_route *route,
-                              const char *query, int pipe)
+[[noreturn]] static void produce(const struct server *server, const struct download_route *route,
+                                 const char *query, int pipe)
 {
     const struct itimerval limit = {
         .it_value = {server->client_limit_ms / 1000, server->client_limit_ms % 1000 * US_PER_MS}};

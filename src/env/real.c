@@ -186,7 +186,7 @@ static void on_stop_signal(struct env *env, env_callback *stop, void *context)
     PRE(stop);
     static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
     struct real *real = real_of(env);
-    _Static_assert(ARRAY_SIZE(numbers) == ARRAY_SIZE(real->signals), "one watcher each");
+    static_assert(ARRAY_SIZE(numbers) == ARRAY_SIZE(real->signals), "one watcher each");
     real->on_stop = stop;
     real->on_stop_context = context;
     for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)

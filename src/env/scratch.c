@@ -20,7 +20,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 
 /* Runs in a child process. It starts a session of its own, so that Ctrl-C or a closed terminal does not kill
  * it before it has removed the folder. */
-static _Noreturn void remove_when_closed(const char *path, int pipe)
+[[noreturn]] static void remove_when_closed(const char *path, int pipe)
 {
     enum { OPEN_FOLDERS_MAX = 4 };
     char byte = 0;

@@ -24,7 +24,7 @@ void extract_scope_add(struct extract_scope *scope, const char *namespace, int64
     /* A namespace that is no valid name, or for which no range is left, is covered by the range of all
      * namespaces. So the last range is reserved for that one. */
     if (!is_name || (scope->count >= EXTRACT_RANGES_MAX - 1 && !find_range(scope, namespace)))
-    namespace = "";
+        namespace = "";
     struct extract_range *range = find_range(scope, namespace);
     if (!range) {
         range = &scope->ranges[scope->count++];

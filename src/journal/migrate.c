@@ -11,7 +11,7 @@
 
 struct migrations migrations_embedded(void)
 {
-    _Static_assert(ARRAY_SIZE(journal_migrations) == JOURNAL_SCHEMA_VERSION, "embed-sql counts them");
+    static_assert(ARRAY_SIZE(journal_migrations) == JOURNAL_SCHEMA_VERSION, "embed-sql counts them");
     return (struct migrations){.sql = journal_migrations, .count = JOURNAL_SCHEMA_VERSION};
 }
 

@@ -30,8 +30,8 @@ static const struct setting reader_settings[] = {
     {"mmap_size", "0", "0"},   {"temp_store", "MEMORY", "2"},  {"busy_timeout", "5000", "5000"},
 };
 
-_Static_assert(SETTINGS_WAL_LIMIT_BYTES == 16777216, "the table says the same");
-_Static_assert(SETTINGS_READER_BUSY_MS == 5000, "the table says the same");
+static_assert(SETTINGS_WAL_LIMIT_BYTES == 16777216, "the table says the same");
+static_assert(SETTINGS_READER_BUSY_MS == 5000, "the table says the same");
 
 /* First column of the first row as text, or NULL when there is no row. The caller's. */
 static int query_text(sqlite3 *db, const char *sql, char **ret, struct error **err)

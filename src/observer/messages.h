@@ -4,7 +4,6 @@
  * probe, a driver or a policy, so each result is a static string from a fixed list, or NULL. No I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* "startup", "liveness" or "readiness". */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/quantity.h"
 
+#include <stdckdint.h>
+
 typedef unsigned __int128 nano;
 
 #define NANO_PER_UNIT ((nano)1000000000)
@@ -65,8 +67,7 @@ static bool read_exponent(const char *text, size_t length, int64_t *ret)
         return false;
     int64_t value = 0;
     for (; at < length; at++)
-        if (__builtin_mul_overflow(value, 10, &value) ||
-            __builtin_add_overflow(value, text[at] - '0', &value))
+        if (ckd_mul(&value, value, 10) || ckd_add(&value, value, text[at] - '0'))
             return false;
     value = MIN(value, EXPONENT_MAX);
     *ret = negative ? -value : value;
@@ -126,15 +127,14 @@ static bool decimal_nano(const struct parts *parts, nano *ret)
         unsigned digit = (unsigned)(digit_of(parts, i) - '0');
         if ((int64_t)i >= backup)
             rest = rest || digit != 0;
-        else if (__builtin_mul_overflow(value, (nano)10, &value) ||
-                 __builtin_add_overflow(value, (nano)digit, &value))
+        else if (ckd_mul(&value, value, (nano)10) || ckd_add(&value, value, (nano)digit))
             return false;
     }
     for (; shift > 0 && value != 0; shift--)
-        if (__builtin_mul_overflow(value, (nano)10, &value))
+        if (ckd_mul(&value, value, (nano)10))
             return false;
     *ret = value;
-    return !rest || !__builtin_add_overflow(value, (nano)1, ret);
+    return !rest || !ckd_add(ret, value, (nano)1);
 }
 
 /* The whole part fits in 63 bits, or else the value is capped. The fraction is scaled by long multiplication

@@ -82,7 +82,7 @@ struct day {
         int64_t freed_us; /* under OnDelete: when its last old pod was deleted, or 0 */
         /* A failure that was injected into the pods of a good image leaves its verdict open. */
         enum { RELEASE_GOOD, RELEASE_OPEN, RELEASE_BAD } quality;
-    } * deployments;
+    } *deployments;
     size_t deployment_count;
 
     /* events.c */
@@ -111,7 +111,7 @@ struct day {
     struct term {
         int recorder;
         int64_t since_us;
-    } * terms; /* one follows each gap */
+    } *terms; /* one follows each gap */
     size_t term_count;
 
     /* pruning.c */

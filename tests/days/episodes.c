@@ -488,10 +488,7 @@ struct script {
     const char *name;
     void (*play)(struct day *day);
 };
-#define SCRIPT(name)                                                                                         \
-    {                                                                                                        \
-#name, name                                                                                          \
-    }
+#define SCRIPT(name) {#name, name}
 
 static const struct script changes[] = {
     SCRIPT(release), SCRIPT(release), SCRIPT(release),    SCRIPT(scale),

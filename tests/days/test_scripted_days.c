@@ -1048,7 +1048,7 @@ SCENARIO(a_clock_that_is_behind_counts_each_outage_once)
 #define TEST(name) cmocka_unit_test_teardown(name, finish)
 #define TEST_KIND(name, kind)                                                                                \
     {                                                                                                        \
-#name " (" kind ")", name, NULL, finish, (char[])                                                    \
+        #name " (" kind ")", name, NULL, finish, (char[])                                                    \
         {                                                                                                    \
             kind                                                                                             \
         }                                                                                                    \

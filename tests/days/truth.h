@@ -30,7 +30,7 @@ struct truth {
     struct absence {
         int ordinal;
         struct period time;
-    } * absences; /* of members that were neither desired nor had a pod */
+    } *absences; /* of members that were neither desired nor had a pod */
     size_t absence_count;
 };
 

@@ -3,7 +3,6 @@
  * Chooses one of the bugs that tests/sim/inject-bugs inserts into the test build. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -35,4 +35,4 @@ static inline void row_expect_bool(const char *row, bool found, bool expected)
         fail_msg("%s: expected %s", row, expected ? "true" : "false");
 }
 
-#define TABLE(name) static void name(void **state __attribute__((unused)))
+#define TABLE(name) static void name([[maybe_unused]] void **state)

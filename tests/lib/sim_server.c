@@ -453,7 +453,7 @@ static void post(struct sim_server *server, const cJSON *object)
     const char *namespace = json_path_str(object, "metadata", "namespace", NULL);
     ENSURE(kube_resource_by_name(json_str(object, "kind"), &resource) == 0);
     if (!namespace && kube_resource_info(resource)->namespaced)
-    namespace = "default";
+        namespace = "default";
     CLEANUP_FREE char *path = kube_path(resource, namespace, NULL, NULL);
     CLEANUP_FREE char *text = json_print(object);
     CLEANUP_JSON cJSON *answer = NULL;

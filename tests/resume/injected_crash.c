@@ -60,7 +60,7 @@ static void reach(const char *place, const char *name)
 }
 
 /* The Makefile finds these lines. */
-#define WRAP(function) __typeof__(function) __real_##function, __wrap_##function
+#define WRAP(function) typeof(function) __real_##function, __wrap_##function
 
 WRAP(neoset_plan);
 void __wrap_neoset_plan(const struct neoset_snapshot *snapshot, struct neoset_decision *ret)

@@ -382,9 +382,9 @@ static const char help[] =
 
 static bool take_worlds(const char *word)
 {
-    static const char *const words[] = {
-        [WORLDS_ALL] = "all",           [WORLDS_NEOSET] = "neoset",   [WORLDS_RESIZE] = "resize",
-        [WORLDS_DATABASE] = "database", [WORLDS_COUPLED] = "coupled", [WORLDS_ADMISSION] = "admission"};
+    static const char *const words[] = {[WORLDS_ALL] = "all",         [WORLDS_NEOSET] = "neoset",
+                                        [WORLDS_RESIZE] = "resize",   [WORLDS_DATABASE] = "database",
+                                        [WORLDS_COUPLED] = "coupled", [WORLDS_ADMISSION] = "admission"};
     for (size_t i = 0; i < ARRAY_SIZE(words); i++)
         if (strcmp(words[i], word) == 0) {
             draw_only((enum world_kind)i);

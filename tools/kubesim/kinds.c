@@ -118,10 +118,15 @@ static const struct builtin builtins[] = {
 
 #define ADMISSION "admissionregistration.k8s.io"
 #define STORED(group, package, name, plural, short_name, flags)                                              \
-    {                                                                                                        \
-        group, "v1", name, plural, short_name, (flags) | U, &stored_only_hooks, plain_fields,                \
-            "io.k8s.api." package ".v1." name                                                                \
-    }
+    {group,                                                                                                  \
+     "v1",                                                                                                   \
+     name,                                                                                                   \
+     plural,                                                                                                 \
+     short_name,                                                                                             \
+     (flags) | U,                                                                                            \
+     &stored_only_hooks,                                                                                     \
+     plain_fields,                                                                                           \
+     "io.k8s.api." package ".v1." name}
 
 static const struct builtin stored_only[] = {
     STORED("", "core", "Endpoints", "endpoints", "ep", N),

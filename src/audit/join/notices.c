@@ -33,7 +33,7 @@ struct terms {
     struct term {
         int64_t since_us, at_us;
         const struct audit_journal *journal;
-    } * items;
+    } *items;
     size_t count;
     const struct audit_journal *journal; /* being read */
 };

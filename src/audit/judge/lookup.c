@@ -11,8 +11,8 @@ static int compare_edges(const void *a, const void *b)
 
 static int compare_downs(const void *a, const void *b)
 {
-    return COMPARE((uintptr_t) * (const struct member_down *const *)a,
-                   (uintptr_t) * (const struct member_down *const *)b);
+    return COMPARE((uintptr_t)*(const struct member_down *const *)a,
+                   (uintptr_t)*(const struct member_down *const *)b);
 }
 
 static void add_edges(struct incidents *incidents, struct workload_time time)

@@ -8,8 +8,8 @@
 static const char *const kind_names[] = {OPERATION_KINDS(X)};
 static const char *const outcome_names[] = {OPERATION_OUTCOMES(X)};
 #undef X
-_Static_assert(sizeof(kind_names) <= OUTCOMES_KINDS_MAX * sizeof(char *), "raise OUTCOMES_KINDS_MAX");
-_Static_assert(sizeof(outcome_names) == OUTCOMES_PER_KIND * sizeof(char *), "change OUTCOMES_PER_KIND");
+static_assert(sizeof(kind_names) <= OUTCOMES_KINDS_MAX * sizeof(char *), "raise OUTCOMES_KINDS_MAX");
+static_assert(sizeof(outcome_names) == OUTCOMES_PER_KIND * sizeof(char *), "change OUTCOMES_PER_KIND");
 
 static const int rollout_bounds_s[ROLLOUT_BUCKETS] = {10, 30, 60, 120, 300, 600, 1800, 3600, 14400, 86400};
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "journal/extract.h"
 
-#include "extract_sql.h"
 #include "journal/failure.h"
 #include "journal/read/internal.h"
 #include "journal/settings.h"
@@ -10,6 +9,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 #include <zlib.h>
+
+static const char extract_sql[] = {
+#embed "extract.sql" suffix(, 0)
+};
 
 /* The kubelet evicts a pod that fills its scratch volume, and a larger extract saves little. */
 enum { EXTRACT_BYTES_MAX = 200 << 20, PAGE_BYTES = 4096 };

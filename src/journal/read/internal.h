@@ -34,10 +34,7 @@ struct query {
     } parameters[READER_PARAMETERS_MAX];
     int count;
 };
-#define QUERY_INIT                                                                                           \
-    {                                                                                                        \
-        .sql = BUF_INIT(16 << 10)                                                                            \
-    }
+#define QUERY_INIT {.sql = BUF_INIT(16 << 10)}
 void query_add(struct query *query, const char *sql);
 /* Adds "condition ?n": the text must end where the parameter goes. text NULL binds NULL. */
 void query_add_number(struct query *query, const char *sql, int64_t number);

@@ -4,7 +4,6 @@
  * would otherwise remove the whole history, and nothing could bring it back. No I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Zeroed at the start of a run. */

@@ -4,8 +4,6 @@
  * what is under way still find room, and pruning can begin. */
 #pragma once
 
-#include <stdbool.h>
-
 enum { BALLAST_BYTES = 16 << 20 };
 
 /* Makes it when it is not there and the disk keeps at least as much free besides. true: it is there. */

@@ -29,10 +29,10 @@ static const char *why_unavailable(const struct plan *plan, const struct slot *s
  * member stays Cleared while its pod is stopping or being recreated. */
 static const char *member_text(const struct slot *slot)
 {
-    static const char *const texts[] = {
-        [MEMBER_IDLE] = "Waiting",        [MEMBER_WAITING] = "Waiting",  [MEMBER_PREPARING] = "Preparing",
-        [MEMBER_CLEARED] = "Cleared",     [MEMBER_STOPPING] = "Cleared", [MEMBER_RECREATING] = "Cleared",
-        [MEMBER_VERIFYING] = "Verifying", [MEMBER_DONE] = "Done"};
+    static const char *const texts[] = {[MEMBER_IDLE] = "Waiting",        [MEMBER_WAITING] = "Waiting",
+                                        [MEMBER_PREPARING] = "Preparing", [MEMBER_CLEARED] = "Cleared",
+                                        [MEMBER_STOPPING] = "Cleared",    [MEMBER_RECREATING] = "Cleared",
+                                        [MEMBER_VERIFYING] = "Verifying", [MEMBER_DONE] = "Done"};
     if (slot->state == MEMBER_IDLE && slot->updated)
         return texts[slot_is_healthy(slot) ? MEMBER_DONE : MEMBER_VERIFYING];
     return texts[slot->state];

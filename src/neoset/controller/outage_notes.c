@@ -12,8 +12,8 @@
 #include "kube/pod.h"
 #include "neoset/controller/history.h"
 
-static const char *const bound_names[] = {
-    [OUTAGE_AT_LEAST] = HISTORY_BOUND_AT_LEAST, [OUTAGE_AT_MOST] = HISTORY_BOUND_AT_MOST};
+static const char *const bound_names[] = {[OUTAGE_AT_LEAST] = HISTORY_BOUND_AT_LEAST,
+                                          [OUTAGE_AT_MOST] = HISTORY_BOUND_AT_MOST};
 
 /* Whether the outage came before the open rollout, which then cannot explain it. For example, a new leader
  * also journals the outages that ended while it was the standby. */

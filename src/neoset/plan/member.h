@@ -18,8 +18,6 @@
  * classify/members.c derives the state in each reconcile, so it survives a crash. */
 #pragma once
 
-#include <stdbool.h>
-
 enum member_state {
     MEMBER_IDLE,       /* no live pod, or one that had the update revision without our doing */
     MEMBER_WAITING,    /* it is not its turn, or it is postponed */

@@ -13,7 +13,7 @@ static struct slabs slabs;
 static uint8_t *take_and_fill(size_t size, uint8_t value)
 {
     uint8_t *block = slab_alloc(&slabs, size);
-    assert_int_equal((uintptr_t)block % _Alignof(int64_t), 0);
+    assert_int_equal((uintptr_t)block % alignof(int64_t), 0);
     for (size_t i = 0; i < size; i++)
         assert_int_equal(block[i], 0);
     return memset(block, value, size);

@@ -138,8 +138,8 @@ static void a_zone_with_leap_seconds_changes_no_time(void **state)
     (void)state;
     /* RFC 8536: one leap second, one type and four bytes of names; that name; the leap second's time and
      * size. */
-    static const char zone[62] = {
-        'T', 'Z', 'i', 'f', [31] = 1, [39] = 1, [43] = 4, [50] = 'U', 'T', 'C', [54] = 5, [61] = 1};
+    static const char zone[62] = {'T',      'Z',        'i', 'f', [31] = 1, [39] = 1,
+                                  [43] = 4, [50] = 'U', 'T', 'C', [54] = 5, [61] = 1};
     char path[] = "/tmp/neoset-zone-XXXXXX", text[TIME_TEXT_SIZE];
     CLEANUP_CLOSE int fd = mkstemp(path);
     assert_int_equal(write(fd, zone, sizeof zone), sizeof zone);

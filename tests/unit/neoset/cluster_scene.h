@@ -143,4 +143,4 @@ static inline int cluster_teardown(void **state)
     return teardown(state);
 }
 
-#define SCENARIO(name) static void name(void **state __attribute__((unused)))
+#define SCENARIO(name) static void name([[maybe_unused]] void **state)

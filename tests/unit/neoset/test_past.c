@@ -116,7 +116,7 @@ static void assert_downs(const char *expected)
     assert_string_equal(buf_text(&text), expected);
 }
 
-#define CASE(name) static void name(__attribute__((unused)) void **state)
+#define CASE(name) static void name([[maybe_unused]] void **state)
 
 CASE(an_exit_lasts_until_a_ready_that_follows_it)
 {

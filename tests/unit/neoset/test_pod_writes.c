@@ -136,7 +136,7 @@ static char *describe(void)
             fail_msg("\"%s\" is not in: %s", part, plan.message ?: "");                                      \
     } while (0)
 
-#define CASE(name) static void name(void **state __attribute__((unused)))
+#define CASE(name) static void name([[maybe_unused]] void **state)
 
 /* --- recreating ----------------------------------------------------------------------------------------- */
 

@@ -389,7 +389,7 @@ static cJSON *read_schemas(void)
 
 static int make_cluster(void **state)
 {
-    uint64_t seed = (uint64_t) * (int *)*state;
+    uint64_t seed = (uint64_t)*(int *)*state;
     /* An endless loop within one event ends the process with SIGVTALRM. */
     setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = CPU_SECONDS_MAX}, NULL);
     struct scene *scene = xcalloc(1, sizeof(*scene));

@@ -10,8 +10,8 @@
 #define OF_CLASS(class) STATUS(class ".storageclass.storage.k8s.io/requests.storage", "2Gi", "1Gi")
 #define SELECTS(operator, values)                                                                            \
     TOTAL("2Gi", "1Gi")                                                                                      \
-    ", spec: {scopeSelector: {matchExpressions: [{scopeName: VolumeAttributesClass, operator: "              \
-    operator", values: [" values "]}]}}"
+    ", spec: {scopeSelector: {matchExpressions: [{scopeName: VolumeAttributesClass, operator: " operator     \
+    ", values: [" values "]}]}}"
 #define SCOPE(name) TOTAL("2Gi", "1Gi") ", spec: {scopes: [" name "]}"
 
 static bool is_short(const char *quota, const char *class, const char *attributes, const char *to)

@@ -4,11 +4,14 @@
 #include "audit/render/postmortem/postmortem.h"
 #include "base/utf8.h"
 #include "cli/escape.h"
-#include "postmortem_style.h"
 
 #include <ctype.h>
 
 enum { TEXT_BYTES_MAX = 1000, SHORT_CELL_BYTES = 22, VALUE_COLUMNS_MIN = 12 };
+
+static const char style[] = {
+#embed "style.css" suffix(, 0)
+};
 
 static void escape_html(struct buf *out, const char *text)
 {
@@ -214,8 +217,8 @@ void document_begin(struct document *document, const char *title, const char *he
                     "# Postmortem: ");
     document_literal(document, title);
     if (!document->is_markdown) {
-        buf_addf(document->out, "</title>\n<style>\n%s</style>\n<main>\n<h1><small>Postmortem%s ",
-                 page_files[0].text, headline ? ":" : "</small>");
+        buf_addf(document->out, "</title>\n<style>\n%s</style>\n<main>\n<h1><small>Postmortem%s ", style,
+                 headline ? ":" : "</small>");
         add_text(document, title);
     }
     if (headline) {

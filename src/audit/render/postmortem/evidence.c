@@ -133,10 +133,10 @@ static struct lane *need_lane(struct lanes *lanes, const struct review *review,
 /* Only the time after the last change of Ready has a color. What the pod was before is not known. */
 static void add_mark(struct lanes *lanes, const struct review *review, const struct statement *statement)
 {
-    static const enum mark_kind kinds[] = {
-        [STATED_REVISION] = MARK_EDIT,  [STATED_BIRTH] = MARK_BIRTH,    [STATED_END] = MARK_END,
-        [STATED_EVENT] = MARK_EVENTS,   [STATED_EXIT] = MARK_EXIT,      [STATED_READY] = MARK_READY,
-        [STATED_NOT_READY] = MARK_DOWN, [STATED_WAITING] = MARK_WARNING};
+    static const enum mark_kind kinds[] = {[STATED_REVISION] = MARK_EDIT,  [STATED_BIRTH] = MARK_BIRTH,
+                                           [STATED_END] = MARK_END,        [STATED_EVENT] = MARK_EVENTS,
+                                           [STATED_EXIT] = MARK_EXIT,      [STATED_READY] = MARK_READY,
+                                           [STATED_NOT_READY] = MARK_DOWN, [STATED_WAITING] = MARK_WARNING};
     struct mark mark = {kinds[statement->kind], statement->first_us, statement->last_us, statement->text,
                         NULL};
     if (mark.kind == MARK_READY || mark.kind == MARK_DOWN)

@@ -6,10 +6,12 @@
 #include "audit/load/values.h"
 
 #define COLUMN(key, heading, kind, shown, at, short_at)                                                      \
-    {                                                                                                        \
-        .name = (key), .title = (heading), .type = (kind), .where = (shown), .place = (at),                  \
-        .short_place = (short_at)                                                                            \
-    }
+    {.name = (key),                                                                                          \
+     .title = (heading),                                                                                     \
+     .type = (kind),                                                                                         \
+     .where = (shown),                                                                                       \
+     .place = (at),                                                                                          \
+     .short_place = (short_at)}
 #define SHOWN(key, heading, kind) COLUMN(key, heading, kind, IN_ALL, 0, 0)
 #define SHORT_ONLY(heading, kind, short_at) COLUMN(heading, heading, kind, 0, 0, short_at)
 #define DATA(key, kind) COLUMN(key, key, kind, IN_DATA, 0, 0)

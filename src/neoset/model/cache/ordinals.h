@@ -27,7 +27,7 @@ struct own_revisions {
     struct own_revision {
         char *name;
         struct ordinals ordinals; /* may be empty */
-    } * items;
+    } *items;
     size_t count;
 };
 /* NULL if the ordinal has none. */

@@ -10,7 +10,7 @@
 #define BOUNDED_LIST_APPEND(list, count, max, item, free_item)                                               \
     do {                                                                                                     \
         if ((count) == (max)) {                                                                              \
-            __typeof__(item) oldest_ = (list);                                                               \
+            typeof(item) oldest_ = (list);                                                                   \
             LL_DELETE((list), oldest_);                                                                      \
             free_item(oldest_);                                                                              \
             (count)--;                                                                                       \

@@ -18,7 +18,7 @@ static bool has_value(const cJSON *values, const char *text)
 static bool expression_matches(const cJSON *expression, const cJSON *labels)
 {
     const char *key = json_str(expression, "key");
-    const char *operator= json_str(expression, "operator");
+    const char *operator = json_str(expression, "operator");
     const cJSON *values = json_get(expression, "values");
     const char *label = key ? json_str(labels, key) : NULL;
     if (!key || !operator)
@@ -73,7 +73,7 @@ static int add_values(struct buf *text, const cJSON *values)
 static int add_expression(struct buf *text, const cJSON *expression)
 {
     const char *key = json_str(expression, "key");
-    const char *operator= json_str(expression, "operator");
+    const char *operator = json_str(expression, "operator");
     const cJSON *values = json_get(expression, "values");
     if (!key || !operator)
         return -ERROR_INVALID;
