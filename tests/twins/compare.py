@@ -2,7 +2,7 @@
 """The ways in which a NeoSet can be worse than its StatefulSet after a step. No I/O."""
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from observed import View
 
@@ -21,7 +21,7 @@ class Harm(Enum):
 
 class Finding(NamedTuple):
     harm: Harm
-    ordinal: Optional[int] = None
+    ordinal: int | None = None
 
     def __str__(self):
         return self.harm.value + ("" if self.ordinal is None else f" (ordinal {self.ordinal})")

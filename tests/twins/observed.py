@@ -2,7 +2,7 @@
 """What the watches have shown of one twin: its pods, its PVCs, and every run of its database container. No I/O."""
 import threading
 from dataclasses import dataclass, field
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from situation import Settings, Template
 
@@ -16,12 +16,12 @@ SEEN_SECONDS = 4
 class Pod(NamedTuple):
     uid: str
     template: Template  # of the running container, or else of the spec
-    container: Optional[str]  # the ID of the running container; None in a crash loop
+    container: str | None  # the ID of the running container; None in a crash loop
     is_ready: bool = False
     is_terminating: bool = False
     has_ended: bool = False
-    behaviour: Optional[str] = None
-    synced_container: Optional[str] = None  # the one for which the other controller has set its gate True
+    behaviour: str | None = None
+    synced_container: str | None = None  # the one for which the other controller has set its gate True
 
 
 class Claim(NamedTuple):
@@ -34,7 +34,7 @@ class Run(NamedTuple):
     """One container, counted by its ID: an update in place keeps the pod's UID, and a new pod resets restartCount."""
     ordinal: int
     template: Template
-    claim_uid: Optional[str]
+    claim_uid: str | None
     began_outdated: bool = False  # on an earlier template, although no partition held the pod back
     is_downgrade: bool = False  # on an earlier template than the previous run with this PVC
     was_stopped: bool = False  # by the controller, and not by the test
@@ -49,7 +49,7 @@ class View:
     pods: dict = field(default_factory=dict)
     claims: dict = field(default_factory=dict)
     runs: dict = field(default_factory=dict)
-    uid: Optional[str] = None
+    uid: str | None = None
     is_observed: bool = True  # the controller has seen the last edit
     reports_success: bool = False
     message: str = ""
@@ -172,7 +172,7 @@ class Observed:
         if is_gone:
             del self.pods[ordinal]
 
-    def see_service(self, ordinal: int, previous: Optional[str], is_taken_down: bool) -> None:
+    def see_service(self, ordinal: int, previous: str | None, is_taken_down: bool) -> None:
         """A gate's verdict on an earlier container does not count."""
         pod = self.pods[ordinal]
         is_stale = pod.synced_container not in (None, pod.container)

@@ -2,7 +2,6 @@
 """Plays one situation on a pair of twins, and compares them whenever both have come to rest."""
 import time
 from dataclasses import dataclass, field, replace
-from typing import Optional
 
 from api import NotJudged
 from compare import Change, Comparison, Finding, Harm
@@ -26,7 +25,7 @@ class Outcome:
     situation: Situation
     faults: list = field(default_factory=list)  # the findings of the first step that has unexplained ones
     differences: set = field(default_factory=set)
-    error: Optional[str] = None
+    error: str | None = None
     account: list = field(default_factory=list)
 
 

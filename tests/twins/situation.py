@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The language of situations, which README.md describes. No I/O."""
 from dataclasses import dataclass, field, fields, replace
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 POD_ACTIONS = ("delete", "stick", "unready", "end", "end-often", "crash", "refuse", "lift", "desync")
 SET_ACTIONS = ("heal", "restart", "drop", "recover")
@@ -72,7 +72,7 @@ SETTING_TYPES = {setting.name: setting.type for setting in fields(Settings)}
 
 class Action(NamedTuple):
     verb: str
-    ordinal: Optional[int]
+    ordinal: int | None
 
 
 @dataclass
@@ -81,7 +81,7 @@ class Step:
     edits: dict = field(default_factory=dict)
     reverts: bool = False
     actions: list = field(default_factory=list)
-    meanwhile: Optional["Step"] = None
+    meanwhile: "Step | None" = None
 
     def has(self, verb):
         return any(action.verb == verb for action in self.actions) or bool(self.meanwhile and self.meanwhile.has(verb))
@@ -127,7 +127,7 @@ def parse_step(text):
 class Situation:
     name: str
     text: str
-    shows: Optional[str] = None  # the intended difference that must appear
+    shows: str | None = None  # the intended difference that must appear
     in_ci: bool = False
 
     def __post_init__(self):

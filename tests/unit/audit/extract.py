@@ -21,9 +21,10 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any
 
 AUDIT = Path(os.environ.get("NEOSET_BUILD", "build/gcc"), "neoset-audit").resolve()
 SAMPLES = ["journal-v1/journal.db", "audit/gitlabcore-0.3.db", "audit/members.db", "audit/statefulset.db",
