@@ -8,7 +8,7 @@
 enum record_kind { RECORD_ENTRY, RECORD_OPERATION, RECORD_STEP, RECORD_WAIT };
 
 /* One of the four, borrowed for the callback. */
-struct record {
+struct record { // NOLINT(bugprone-tagged-union-member-count): row is any of the four
     enum record_kind kind;
     const struct audit_journal *journal;
     int64_t seq;   /* of the entry, the begin entry, the intent */

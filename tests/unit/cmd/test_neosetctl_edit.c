@@ -53,7 +53,7 @@ static void images_change_by_name_and_the_next_deployment_wins(void **state)
     expect_images(stage, "init", "four");
     CLEANUP_FREE char *search =
         xasprintf("grep -q 'db=three' %s* && ! grep -q hunter2 %s*", stage->journal, stage->journal);
-    assert_int_equal(system(search), 0);
+    assert_int_equal(system(search), 0); // NOLINT(bugprone-command-processor)
 }
 
 static void mistakes_and_dry_runs_change_nothing(void **state)

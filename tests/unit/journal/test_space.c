@@ -228,7 +228,7 @@ static bool files_hold(const struct journal_fixture *fixture, const char *hex)
 {
     CLEANUP_FREE char *command = xasprintf("cat '%s' '%s-wal' | od -An -v -tx1 | tr -d ' \\n' | grep -qi %s",
                                            fixture->path, fixture->path, hex);
-    return system(command) == 0; // NOLINT(cert-env33-c)
+    return system(command) == 0; // NOLINT(bugprone-command-processor)
 }
 
 static void a_deleted_salt_leaves_the_files_within_a_minute(void **state)
