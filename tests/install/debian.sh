@@ -7,6 +7,8 @@ tools/deps clean-debian
 
 create_debian() { # DIR
     debootstrap --variant=minbase bookworm "$1"
+    # debootstrap leaves out the security updates, which an installed Debian has. clang 22 is among them.
+    sed -i 'p; s/ bookworm /-security bookworm-security /' "$1/etc/apt/sources.list"
     rm "$1"/var/cache/apt/archives/*.deb
 }
 
