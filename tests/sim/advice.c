@@ -40,7 +40,7 @@ static bool blames_untouched_member(const struct world *world, const char *messa
 
 static bool remove_named_hook(struct world *world, const char *message)
 {
-    for (int i = 0; i < HOOK_KIND_COUNT; i++) {
+    for (enum hook_kind i = 0; i < HOOK_KIND_COUNT; i++) {
         CLEANUP_FREE char *advice = xasprintf("remove spec.hooks.%s", hook_kind_name(i));
         if (!strcasestr(message, advice))
             continue;

@@ -137,7 +137,7 @@ void database_add_fields(const struct world *world, cJSON *spec)
     }
     if (database->has_budget)
         json_add_str(strategy, "podDisruptionBudget", DATABASE_BUDGET);
-    for (int i = 0; i < HOOK_KIND_COUNT; i++)
+    for (enum hook_kind i = 0; i < HOOK_KIND_COUNT; i++)
         if (database->has_hook[i])
             json_add_item(json_ensure_object(spec, "hooks"), hook_kind_name(i), make_hook(world, HOOK_IMAGE));
     if (database->postpones)
@@ -264,7 +264,7 @@ bool database_do(struct world *world, const struct operation *operation)
         promote_by_name(world, operation->set, operation->a);
         return true;
     case DO_HOOK_IMAGE:
-        set_hook_image(world, operation->set, operation->a, operation->text);
+        set_hook_image(world, operation->set, (enum hook_kind)operation->a, operation->text);
         return true;
     case DO_EVICT_HOOKS:
         delete_hook_pods(world);
@@ -297,6 +297,6 @@ void database_heal(struct world *world)
             set_size(world, operation->set, "1Gi");
     }
     for (int set = 0; set < world->draw->set_count; set++)
-        for (int i = 0; i < HOOK_KIND_COUNT; i++)
+        for (enum hook_kind i = 0; i < HOOK_KIND_COUNT; i++)
             set_hook_image(world, set, i, HOOK_IMAGE);
 }

@@ -97,8 +97,8 @@ char *database_operation_tell(const struct operation *operation)
     case DO_PROMOTE:
         return xasprintf("pod %s-+%d becomes the primary", set, operation->a);
     case DO_HOOK_IMAGE:
-        return xasprintf("a person sets the image of %s of %s to %s", hook_kind_name(operation->a), set,
-                         operation->text);
+        return xasprintf("a person sets the image of %s of %s to %s",
+                         hook_kind_name((enum hook_kind)operation->a), set, operation->text);
     case DO_EVICT_HOOKS:
         return xstrdup("a drain removes the hook pods");
     case DO_ALLOW_DISRUPTIONS:

@@ -169,7 +169,7 @@ static struct seen_hook *find_hook(struct judge *judge, const cJSON *pod, struct
 {
     const char *name = variable_of(pod, "NEOSET_POD");
     int ordinal = name ? judge_ordinal_of(judge, name, ret_set) : -1;
-    for (int i = 0; ordinal >= 0 && i < HOOK_KIND_COUNT; i++) {
+    for (enum hook_kind i = 0; ordinal >= 0 && i < HOOK_KIND_COUNT; i++) {
         *ret_pod = &(*ret_set)->pods[ordinal];
         if (str_equal(variable_of(pod, "NEOSET_HOOK"), hook_kind_name(i)))
             return &(*ret_pod)->member.hooks[i];

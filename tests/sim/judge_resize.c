@@ -555,7 +555,7 @@ static void judge_whose(struct judge *judge, const char *when)
         judge_break(judge, 21, "%s: the StatefulSet carries the key of a step, and is not the user's", when);
 }
 
-void judge_take_command_end(struct judge *judge, struct program *program, int code)
+void judge_take_command_end(struct judge *judge, struct program *program, enum error_code code)
 {
     struct seen_statefulset *set = seen(judge);
     const cJSON *live = find_set(judge);

@@ -107,7 +107,7 @@ static void write_audit(void *context, const char *line, size_t length)
 
 static int read_seconds(const char *option, const char *text, int64_t *ret_us)
 {
-    enum { SECONDS_MAX = 86400 };
+    constexpr double SECONDS_MAX = 86400;
     char *end;
     double seconds = strtod(text, &end);
     if (end == text || *end || !(seconds >= 0 && seconds <= SECONDS_MAX)) {
