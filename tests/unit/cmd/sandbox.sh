@@ -35,7 +35,6 @@ refuses 64 'only inside a sandbox' --kill
 refuses 1 'is not empty' --dir "$HOME" true
 refuses 1 'kubesim did not start' --faults nonsense true
 refuses 127 'command not found' no-such-command
-refuses 1 'same command to neoset-audit' bash -c 'ln -s "$0" "$NEOSET_SANDBOX/bin/kubectl"; neoset-history list' "$(realpath "$(command -v "$kubectl")")"
 refuses 1 'already running' neoset-sandbox --start
 refuses 1 'not running' neoset-sandbox --kill --kill
 
@@ -105,8 +104,9 @@ skipped=0
 if [ -n "$kubectl" ]; then
     is "kubectl applies and gets" neoset.apps.neo.io/mysql \
         "$(sandbox sh -c '"$0" apply -f deploy/example.yaml >&2 && "$0" get neo,gitlabcores -o name' "$kubectl")"
+    refuses 1 'same command to neoset-audit' bash -c 'ln -s "$0" "$NEOSET_SANDBOX/bin/kubectl"; neoset-history list' "$(realpath "$(command -v "$kubectl")")"
 else
-    skipped=1
+    skipped=2
 fi
 
 # Ctrl-C ends the shell's foreground job, not the servers.
