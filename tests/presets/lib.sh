@@ -72,6 +72,7 @@ start_presets() {
     export XDG_STATE_HOME=$state
     if [ -e "$state/env" ]; then
         on_exit unset E2E_STATE
+        tools/deps databases
         use_cluster "$state"
         process_pid kube-apiserver >/dev/null || die "the cluster in $state is down: remove that directory"
         k apply --namespace '' --filename=deploy/{crd,rbac}.yaml >/dev/null
