@@ -24,7 +24,7 @@ func attach(path string) (*os.File, error) {
 		return nil, err
 	}
 	defer control.Close()
-	for tries := 0; tries < 100; tries++ {
+	for range 100 {
 		number, err := unix.IoctlRetInt(int(control.Fd()), unix.LOOP_CTL_GET_FREE)
 		if err != nil {
 			return nil, fmt.Errorf("no loop device is free: %w", err)
