@@ -139,11 +139,20 @@ static bool is_scale_down(const struct member_down *down)
     return down->is_asked && down->is_removed && down->until_us - down->since_us < SLACK_US;
 }
 
-/* Even before all members are known, a later state can end an outage whose last note is lost. */
+static bool has_ended_in(const struct member_down *downs, size_t count, const struct pod_outage *note)
+{
+    for (size_t i = 0; i < count; i++)
+        if (downs[i].outage == note && !downs[i].is_open)
+            return true;
+    return false;
+}
+
+/* Even before all members are known, a later state can end an outage whose last note is lost. The states then
+ * give all of its rows, also one that is still open. */
 static bool has_lost_its_end(const struct noted_states *member, const struct pod_outage *note)
 {
-    const struct member_down *last = member->down_count > 0 ? &member->downs[member->down_count - 1] : NULL;
-    return note->is_open && !(last && last->is_open && last->outage == note);
+    return note->is_open && (has_ended_in(member->downs, member->down_count, note) ||
+                             has_ended_in(member->folds, member->fold_count, note));
 }
 
 static void add_row(struct making *making, const struct workload *workload, const struct noted_states *member,
