@@ -298,7 +298,7 @@ coverage-now: all $(BUILD)/fake/kubectl $(patsubst %.c,$(BUILD)/%,$(COVERED_TEST
 
 .PHONY: check-guards check-guards-now
 check-guards: ## (develop) check that the tests take every branch of the files that guard data (or of FILE=act/retention)
-	$(call with_deps,build,check-guards-now VARIANT=guards CC=gcc)
+	$(call with_deps,guards,check-guards-now VARIANT=guards CC=gcc)
 CHECKED_LISTS := $(if $(filter guards,$(VARIANT)),$(shell grep -l '^file .*$(FILE)' $(GUARD_LISTS)))
 check-guards-now: $(addprefix $(BUILD)/,$(basename $(call listed,\(test\|needs\),$(CHECKED_LISTS))))
 	@tests/guards/run --build $(BUILD) --file '$(FILE)' $(or $(CHECKED_LISTS),$(error no file in tests/guards/lists matches $(FILE)))
@@ -359,7 +359,7 @@ format: ## (develop) format the C sources with clang-format
 
 .PHONY: reference-pages
 reference-pages: ## (develop) write the manual's pages of fields and commands, from the CRDs and --help
-	$(call with_deps,lint,$(PROGRAM_FILES))
+	$(call with_deps,build,$(PROGRAM_FILES))
 	@NEOSET_BUILD=$(BUILD) tools/reference-pages
 
 .PHONY: chart-manifests
@@ -489,10 +489,10 @@ FUZZ_SECONDS ?= 10
 FUZZ_BUILD := CC=clang-22 SAN=fuzzer-no-link,address,undefined
 .PHONY: fuzz fuzzers fuzzers-now
 fuzzers:
-	$(call with_deps,lint,fuzzers-now $(FUZZ_BUILD))
+	$(call with_deps,fuzz,fuzzers-now $(FUZZ_BUILD))
 fuzzers-now: $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES))
 fuzz: ## (test) fuzz each parser (FUZZ_SECONDS=10)
-	$(call with_deps,lint,fuzz-now $(FUZZ_BUILD))
+	$(call with_deps,fuzz,fuzz-now $(FUZZ_BUILD))
 fuzz-now: fuzzers-now
 	@tests/fuzz/run --build $(BUILD) --seconds $(FUZZ_SECONDS) --sources '$(FUZZ_SOURCES)'
 $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): EXTRA_LIBS := -fsanitize=fuzzer
