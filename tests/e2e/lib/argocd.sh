@@ -36,9 +36,10 @@ EOF
     ln -sf "$(command -v redis-check-rdb)" "$state/redis-server"
     start_process redis "$state/redis-server" --bind 127.0.0.1 --port 6379 --save '' --dir "$state"
     mkdir -p "$state/argocd"
-    local environment=(env ARGOCD_FAKE_IN_CLUSTER=true ARGOCD_GPG_ENABLED=false "HOME=$state/argocd" "TMPDIR=$state/argocd")
+    local environment=(env ARGOCD_FAKE_IN_CLUSTER=true ARGOCD_GPG_ENABLED=false "HOME=$state/argocd" "TMPDIR=$state/argocd"
+        "PATH=$gitops_tools:$PATH")
     start_process argocd-repo-server "${environment[@]}" "$gitops_tools/argocd" argocd-repo-server \
-        --address 127.0.0.1 --port 8081 --disable-tls --redis 127.0.0.1:6379
+        --address 127.0.0.1 --port 8081 --disable-tls --client-ca-path '' --redis 127.0.0.1:6379
     start_process argocd-controller "${environment[@]}" "$gitops_tools/argocd" argocd-application-controller \
         --namespace argocd --repo-server 127.0.0.1:8081 --repo-server-plaintext --redis 127.0.0.1:6379 \
         --commit-server 127.0.0.1:8086 --app-resync 20 --app-resync-jitter 0
@@ -74,7 +75,7 @@ argocd_prune_last() { # true|false
     argocd_patch "$(kubectl get application "$tool" -n argocd -o json | jq --arg option "PruneLast=$1" \
         '{spec: {syncPolicy: {syncOptions: ((.spec.syncPolicy.syncOptions // []) - ["PruneLast=true"] + [$option]), retry: {limit: 1}}}}')"
 }
-# The default of server-side diff, which suits a StatefulSet but not a NeoSet.
+# The default of server-side diff, which suits a NeoSet only from Argo CD 3.4.6.
 argocd_ignore_mutations() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/compare-options=ServerSideDiff=true; }
 argocd_fetch() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/refresh=normal; }
 # Argo CD removes the annotation of argocd_fetch once it has compared.
