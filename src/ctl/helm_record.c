@@ -11,16 +11,23 @@
 
 enum { CHUNK_BYTES = 16 << 10, GZIP_WINDOW_BITS = MAX_WBITS + 16 };
 
+static cJSON *list_in(struct ctl_server *server, const char *namespace, const char *release)
+{
+    CLEANUP_FREE char *selector = xasprintf("owner=helm,name=%s", release);
+    CLEANUP_JSON cJSON *secrets = NULL;
+    if (namespace)
+        (void)ctl_list(server, KUBE_SECRET, namespace, selector, "Helm releases", &secrets, NULL);
+    return cJSON_GetArraySize(secrets) > 0 ? STEAL(secrets) : NULL;
+}
+
 cJSON *helm_record_list(struct ctl_server *server, const cJSON *object)
 {
-    const char *namespace = kube_object_annotation(object, HELM_RELEASE_NAMESPACE);
-    const char *name = kube_object_annotation(object, HELM_RELEASE_NAME);
-    if (!namespace || !name)
+    const char *release = kube_object_annotation(object, HELM_RELEASE_NAME);
+    if (!release)
         return NULL;
-    CLEANUP_FREE char *selector = xasprintf("owner=helm,name=%s", name);
-    cJSON *secrets = NULL;
-    (void)ctl_list(server, KUBE_SECRET, namespace, selector, "Helm releases", &secrets, NULL);
-    return secrets;
+    /* By default, Flux keeps the record beside the HelmRelease. */
+    return list_in(server, kube_object_label(object, HELM_FLUX_NAMESPACE), release)
+               ?: list_in(server, kube_object_annotation(object, HELM_RELEASE_NAMESPACE), release);
 }
 
 static bool is_deployed(const cJSON *secret)
@@ -28,7 +35,7 @@ static bool is_deployed(const cJSON *secret)
     return str_equal(kube_object_label(secret, "status"), "deployed");
 }
 
-static long revision_of(const cJSON *secret)
+long helm_record_revision(const cJSON *secret)
 {
     return strtol(kube_object_label(secret, "version") ?: "0", NULL, 10);
 }
@@ -37,7 +44,7 @@ static bool outranks(const cJSON *secret, const cJSON *other)
 {
     if (is_deployed(secret) != is_deployed(other))
         return is_deployed(secret);
-    return revision_of(secret) > revision_of(other);
+    return helm_record_revision(secret) > helm_record_revision(other);
 }
 
 const cJSON *helm_record_current(const cJSON *secrets)
@@ -47,6 +54,15 @@ const cJSON *helm_record_current(const cJSON *secrets)
         if (!current || outranks(secret, current))
             current = secret;
     return current;
+}
+
+bool helm_record_is_pending(const cJSON *secrets)
+{
+    const cJSON *newest = NULL, *secret = NULL;
+    cJSON_ArrayForEach (secret, secrets)
+        if (!newest || helm_record_revision(secret) > helm_record_revision(newest))
+            newest = secret;
+    return str_starts_with(kube_object_label(newest, "status"), "pending-");
 }
 
 static bool gunzip(void *bytes, size_t length, struct buf *text)
@@ -79,30 +95,4 @@ cJSON *helm_record_decode(const cJSON *secret)
     if (length > 0 && gunzip(bytes, length, &text))
         (void)json_parse(buf_text(&text), text.length, &release, NULL);
     return json_str(release, "manifest") ? STEAL(release) : NULL;
-}
-
-char *helm_record_encode(const cJSON *release)
-{
-    CLEANUP_FREE char *text = json_print(release);
-    z_stream stream = {.next_in = (unsigned char *)text, .avail_in = (uInt)strlen(text)};
-    ENSURE(deflateInit2(&stream, Z_BEST_COMPRESSION, Z_DEFLATED, GZIP_WINDOW_BITS, MAX_MEM_LEVEL,
-                        Z_DEFAULT_STRATEGY) == Z_OK);
-    stream.avail_out = (uInt)deflateBound(&stream, stream.avail_in);
-    CLEANUP_FREE unsigned char *bytes = xmalloc(stream.avail_out);
-    stream.next_out = bytes;
-    ENSURE(deflate(&stream, Z_FINISH) == Z_STREAM_END);
-    deflateEnd(&stream);
-    CLEANUP_FREE char *encoded = kube_base64_encode_bytes(bytes, stream.total_out);
-    return kube_base64_encode(encoded);
-}
-
-char *helm_record_original(const char *document)
-{
-    const char *at = strstr(document, "\n" HELM_ORIGINAL_LINE);
-    if (!at)
-        return NULL;
-    CLEANUP_FREE char *line = xstrndup(at + 1, strcspn(at + 1, "\n"));
-    char *original = NULL;
-    (void)kube_base64_decode(strrchr(line, ' ') + 1, "the release", &original, NULL);
-    return original;
 }

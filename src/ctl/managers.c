@@ -32,20 +32,25 @@ static void give(cJSON *entries, const cJSON *like, const cJSON *fields, const c
     kube_fields_add(fields_of(entry), fields);
 }
 
-/* The spec fields of a server-side applier that manages spec.FIELD, or with NULL any of spec. */
-static cJSON *applied_spec(const cJSON *entries, const char *field)
+/* The fields of a server-side applier that manages spec.FIELD, or with NULL any of spec. */
+static cJSON *applied_fields(const cJSON *entries, const char *field)
 {
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, entries)
         if (str_equal(json_str(entry, "operation"), "Apply") &&
             json_path(fields_of(entry), "f:spec", field, NULL))
-            return json_get(fields_of(entry), "f:spec");
+            return fields_of(entry);
     return NULL;
 }
 
 bool managers_spec_is_applied(const cJSON *object)
 {
-    return applied_spec(json_path(object, "metadata", "managedFields", NULL), NULL) != NULL;
+    return applied_fields(json_path(object, "metadata", "managedFields", NULL), NULL) != NULL;
+}
+
+const cJSON *managers_deployed_fields(const cJSON *object)
+{
+    return applied_fields(json_path(object, "metadata", "managedFields", NULL), "f:selector");
 }
 
 /* The fields of the template that are not handed to the deploying tool, because its next apply would remove
@@ -79,7 +84,7 @@ cJSON *managers_after_patch(const cJSON *object)
     /* An apply never removes a field that has no manager, so the template's fields that an undo brought back
      * go to the deploying tool. That is the manager of the selector, which every full manifest has. */
     cJSON *template = json_path(ours, "f:spec", "f:template", NULL);
-    cJSON *deployed = applied_spec(entries, "f:selector");
+    cJSON *deployed = json_get(applied_fields(entries, "f:selector"), "f:spec");
     CLEANUP_JSON cJSON *lasting = lasting_fields(template);
     kube_fields_remove(template, lasting);
     if (deployed && template && template->child)

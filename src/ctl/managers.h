@@ -11,6 +11,8 @@
 #define CTL_FIELD_MANAGER "neosetctl"
 
 bool managers_spec_is_applied(const cJSON *object);
+/* The fieldsV1 of the tool that has applied a workload's whole manifest server-side, or NULL if none has. */
+const cJSON *managers_deployed_fields(const cJSON *object);
 /* After a patch of an object whose spec is applied server-side: neosetctl manages nothing in spec. */
 cJSON *managers_after_patch(const cJSON *object);
 /* Each field of the NeoSet gets the managers that it had in the StatefulSet. */

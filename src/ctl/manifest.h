@@ -23,12 +23,13 @@ struct manifests {
     size_t count;
 };
 
-/* Reads every --filename. Errors: -ERROR_USAGE if there is none, -ERROR_INVALID for a bad manifest or an
- * exceeded limit, and file errors. The message names the file, line and object. *ret is set only on
- * success. */
+/* Reads every --filename, and leaves out the ConfigMaps of helm_check.h. Errors: -ERROR_USAGE if there is
+ * none, -ERROR_INVALID for a bad manifest or an exceeded limit, and file errors. The message names the file,
+ * line and object. *ret is set only on success. */
 int manifests_read(const struct options *options, struct manifests *ret, struct error **err);
-/* The same for a command that prints the objects again. It reads a pipe if there is no --filename, accepts
- * objects without a name, and sets `source` where the text can be printed unchanged. */
+/* The same for a command that prints the objects again. It keeps those ConfigMaps, reads a pipe if there is
+ * no --filename, accepts objects without a name, and sets `source` where the text can be printed unchanged.
+ */
 int manifests_read_for_filter(const struct options *options, struct manifests *ret, struct error **err);
 void manifests_done(struct manifests *manifests);
 #define CLEANUP_MANIFESTS __attribute__((cleanup(manifests_done)))

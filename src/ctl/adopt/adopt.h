@@ -7,8 +7,7 @@
  * 2. Create the NeoSet, paused, so that it is ready to adopt the pods.
  * 3. Back up the StatefulSet's manifest in a ControllerRevision.
  * 4. Delete the StatefulSet, orphaning its pods.
- * 5. Put the NeoSet into Helm's record of the release, if there is one.
- * 6. Wait for neoset-controller to adopt the pods, then unpause and patch the NeoSet. */
+ * 5. Wait for neoset-controller to adopt the pods, then unpause and patch the NeoSet. */
 #pragma once
 
 #include "cli/sheet.h"
@@ -23,6 +22,7 @@ struct ctl_adopt {
     bool is_yaml;         /* with is_dry: print only the object that would be created */
     bool goes_back;       /* --undo: restore the StatefulSet */
     bool allows_lookup;   /* the chart may look up a StatefulSet */
+    bool repeats_patches; /* Helm's post-renderer will get the preset and patches too */
     const cJSON *patches; /* an array from convert_patches_read(); may be empty */
     const char *preset;   /* the value of --preset, whose patch is the first of those; or NULL */
     int64_t limit_us;     /* timeout; a rerun resumes */

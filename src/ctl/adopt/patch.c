@@ -43,8 +43,7 @@ int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSO
     return read_patches(adoption, sight, &patches, err) ?: convert_patches_apply(set, patches, err);
 }
 
-/* The merge patch that turns one object into the other. The caller frees it. */
-static cJSON *difference(const cJSON *from, const cJSON *to)
+cJSON *patch_difference(const cJSON *from, const cJSON *to)
 {
     cJSON *patch = json_new_object();
     const cJSON *member = NULL;
@@ -55,7 +54,7 @@ static cJSON *difference(const cJSON *from, const cJSON *to)
         const cJSON *old = json_get(from, member->string);
         if (!old || !json_equal(old, member))
             json_add_item(patch, member->string,
-                          cJSON_IsObject(old) && cJSON_IsObject(member) ? difference(old, member)
+                          cJSON_IsObject(old) && cJSON_IsObject(member) ? patch_difference(old, member)
                                                                         : json_copy(member));
     }
     return patch;
@@ -69,7 +68,7 @@ cJSON *patch_follow(const struct sight *sight)
     const cJSON *template = json_path(patch, "spec", "template", NULL);
     if (template)
         json_set_item(json_get(patch, "spec"), "template",
-                      difference(json_path(sight->neo, "spec", "template", NULL), template));
+                      patch_difference(json_path(sight->neo, "spec", "template", NULL), template));
     return patch;
 }
 
@@ -84,7 +83,7 @@ int patch_finish(const struct adoption *adoption, const struct sight *sight, cJS
     cJSON *annotations = json_ensure_object(json_get(finished, "metadata"), "annotations");
     json_remove(annotations, NEOSET_ADOPTS_ANNOTATION);
     json_remove(annotations, PATCHES_ANNOTATION);
-    *ret = difference(sight->neo, finished);
+    *ret = patch_difference(sight->neo, finished);
     return 0;
 }
 
@@ -129,7 +128,9 @@ int patch_choose(struct adoption *adoption, const struct sight *sight, struct er
     int r = preset_patches_for(set, wanted->preset, wanted->patches, &tools, &adoption->patches, err);
     if (r < 0)
         return error_wrap(err, r, "StatefulSet %s", wanted->name);
-    if (wanted->preset && !preset_annotation(set) && !wanted->is_yaml) {
+    /* Helm applies server-side, which keeps the hooks. */
+    bool may_lose_hooks = wanted->preset && !preset_annotation(set) && !migration_is_helm_release(set);
+    if (may_lose_hooks && !wanted->is_yaml) {
         CLEANUP_FREE char *line =
             xasprintf("A deployment without the preset can remove its hooks. After the adoption, add "
                       "`" NEOSET_PRESET_ANNOTATION ": %s` to the pod annotations in your chart's values",
@@ -143,7 +144,7 @@ int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error *
 {
     static const char *const kept[] = {
         "replicas", "ordinals", "selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"};
-    CLEANUP_JSON cJSON *changes = difference(neoset, patched);
+    CLEANUP_JSON cJSON *changes = patch_difference(neoset, patched);
     if (!changes->child)
         return 0;
     for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
@@ -191,7 +192,7 @@ static void describe_rollout(const struct cached_set *from, const struct cached_
 
 char *patch_describe(const cJSON *neoset, const cJSON *patched)
 {
-    CLEANUP_JSON cJSON *changes = difference(neoset, patched);
+    CLEANUP_JSON cJSON *changes = patch_difference(neoset, patched);
     if (!changes->child)
         return NULL;
     struct buf text = BUF_INIT(TEXT_MAX);

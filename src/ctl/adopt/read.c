@@ -100,6 +100,13 @@ void adoption_say(const struct adoption *adoption, const char *format, ...)
     out_done(&messages);
 }
 
+void adoption_say_next(const struct adoption *adoption, char *step)
+{
+    if (step)
+        adoption_say(adoption, "next%s: %s", adoption->has_written ? "" : ", unless you have done so", step);
+    free(step);
+}
+
 enum turn_end adoption_wait(struct adoption *adoption, char *phrase)
 {
     if (!str_equal(phrase, adoption->waits_for))

@@ -242,6 +242,7 @@ static void try_apply(struct trial *trial)
                                           .content_type = KUBE_APPLY,
                                           .field_manager = apply->field_manager,
                                           .is_forced = apply->is_forced,
+                                          .is_strict = true,
                                           .body = item->manifest->object,
                                           .timeout_us = apply->wanted->server->timeout_us};
     unjournaled_write(apply->session.unjournaled, &request, tried, trial);

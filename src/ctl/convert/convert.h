@@ -12,8 +12,3 @@
 /* warn is called with a line for stderr. Errors: -ERROR_USAGE, -ERROR_INVALID, and those of files. */
 int ctl_convert(const struct options *options, struct out *out, void (*warn)(void *context, const char *line),
                 void *context, struct error **err);
-
-/* Gives an object, or a reference such as a scaleTargetRef, the apiVersion and kind of a NeoSet. */
-void convert_type(cJSON *object);
-/* Spells out a StatefulSet's default strategy, which is not a NeoSet's. */
-void convert_default_strategy(cJSON *statefulset);

@@ -39,8 +39,7 @@ static void add_damaged_templates(cJSON *names, const char *text)
         const char *next = strstr(at, "\n" HELM_SOURCE_LINE), *start = at + strlen(HELM_SOURCE_LINE);
         CLEANUP_FREE char *name = xstrndup(start, strcspn(start, "\r\n"));
         CLEANUP_FREE char *document = next ? xstrndup(at, (size_t)(next - at)) : xstrdup(at);
-        CLEANUP_FREE char *original = helm_record_original(document);
-        if (!json_has_str(names, name) && has_damaged_value(original ?: document))
+        if (!json_has_str(names, name) && has_damaged_value(document))
             json_append_str(names, name);
         at = next ? next + 1 : NULL;
     }

@@ -26,6 +26,14 @@ autoscaler() { # apiVersion kind field target [more metadata]
 }
 
 is "a set" '---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: db-neoset-helm-check
+  labels:
+    apps.neo.io/helm-check: db
+data: {}
+---
 # Source: db/templates/set.yaml
 apiVersion: apps.neo.io/v1alpha1
 kind: NeoSet
@@ -53,6 +61,14 @@ spec: {replicas: 3, template: {metadata: {labels: {a: "no", b: "0755"}}}}
 status: {replicas: 3}
 END
 )"
+
+checks() { grep -A3 'name: .*-neoset-helm-check' | values '\(name\|namespace\)'; }
+from_helm() { set_of "$1" "annotations: {postrenderer.helm.sh/postrender-filename: a.yaml}, ${2:-}"; } # name [more metadata]
+is "no ConfigMap without Helm" "" "$(set_of db | convert | checks)"
+is "a ConfigMap for each set of Helm 4" "a-neoset-helm-check x a-neoset-helm-check z" \
+    "$({ from_helm a 'namespace: x' && from_helm a 'namespace: z' && from_helm b; } | convert a | checks)"
+is "one ConfigMap after two conversions" "a-neoset-helm-check b-neoset-helm-check" \
+    "$({ from_helm a && from_helm b; } | convert b | convert a b | checks)"
 
 claims='volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}]'
 is "a declared size" 2Gi "$(set_of db 'annotations: {apps.neo.io/volume-sizes: data=2Gi}' "$claims" | convert | values storage)"

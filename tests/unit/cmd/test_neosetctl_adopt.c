@@ -423,11 +423,15 @@ static void only_the_sets_of_a_helm_release_are_protected_from_helm(void **state
     expect_run(stage, "adopt statefulset/db --dry-run -o yaml", 0, "kind: NeoSet", NULL);
     assert_null(strstr(stage->run.output, "helm.sh/resource-policy"));
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'annotations':{'meta.helm.sh/release-name':'x'}}}");
-    expect_run(stage, ADOPT, 0, "helm.sh/resource-policy", "record of the release is not updated");
+    expect_run(stage, ADOPT, 2, NULL, "without server-side apply");
+    stage_write(stage, "PATCH", SETS "/db",
+                "{'metadata':{'managedFields':[{'manager':'helm','operation':'Apply','apiVersion':'apps/v1',"
+                "'fieldsType':'FieldsV1','fieldsV1':{'f:spec':{'f:selector':{}}}}]}}");
+    expect_run(stage, ADOPT, 0, "helm.sh/resource-policy", NULL);
     CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
     assert_string_equal(json_path_str(neoset, "metadata", "annotations", "helm.sh/resource-policy", NULL),
                         "keep");
-    expect_run(stage, BACK, 0, NULL, "record of the release is not updated");
+    expect_run(stage, BACK, 0, "next: upgrade once", NULL);
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
     assert_string_equal(json_path_str(set, "metadata", "annotations", "helm.sh/resource-policy", NULL),
                         "keep");
@@ -536,7 +540,7 @@ static void the_undo_of_an_unfinished_adoption_protects_from_helm_too(void **sta
     struct stage *stage = *state;
     keep(stage, "gap", "'apps.neo.io/adopted-by':'gap'", "'meta.helm.sh/release-name':'x'");
     expect_run(stage, "adopt --undo gap --dry-run -o yaml", 0, "helm.sh/resource-policy: keep", NULL);
-    expect_run(stage, "adopt --undo gap --yes", 0, NULL, "record of the release is not updated");
+    expect_run(stage, "adopt --undo gap --yes", 0, "next: upgrade once", NULL);
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/gap");
     assert_string_equal(json_path_str(set, "metadata", "annotations", "helm.sh/resource-policy", NULL),
                         "keep");

@@ -468,6 +468,19 @@ static void only_helm_hooks_of_a_deployment_are_applied(void **state)
         "apply-new ConfigMap/b applied\napply-new ConfigMap/c applied\napply-new ConfigMap/d applied\n");
 }
 
+static void the_configmap_that_checks_helm_is_neither_planned_nor_applied(void **state)
+{
+    struct stage *stage = *state;
+    start_server(stage, NULL, false);
+    static const char check[] =
+        "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: db-neoset-helm-check, "
+        "labels: {apps.neo.io/helm-check: db}}, data: {}}\n" MAP("b", "x");
+    expect_apply(stage, check, "", 0, "created", NULL);
+    expect_steps(stage, "apply-new ConfigMap/b applied\n");
+    CLEANUP_FREE char *line = xasprintf("plan --fail-on any -f %s/a.yaml", stage->folder);
+    expect_run(stage, line, 0, NULL, "1 of 1 objects would not change");
+}
+
 /* The first object is rejected, which ends its operation and leaves the others open. */
 static void leave_unfinished(struct stage *stage, const char *file, const char *text)
 {
@@ -535,6 +548,7 @@ int main(void)
         stage_test(helm_keeps_its_fields_unless_a_manager_is_named),
         stage_test(flags_of_kubectl_work_or_name_the_alternative),
         stage_test(only_helm_hooks_of_a_deployment_are_applied),
+        stage_test(the_configmap_that_checks_helm_is_neither_planned_nor_applied),
         stage_test(what_is_being_deleted_is_refused_in_a_list_too),
         stage_test(a_throttled_or_dropped_request_is_retried),
         stage_test(continue_lists_each_unfinished_apply_once),

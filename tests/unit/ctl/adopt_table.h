@@ -36,6 +36,7 @@ static inline int run_adopt(struct ctl_server *server, const struct options *opt
             .is_yaml = str_equal(format, "yaml"),
             .goes_back = option_flag(options, "undo"),
             .allows_lookup = option_flag(options, "allow-lookup"),
+            .repeats_patches = option_flag(options, "also-in-post-renderer"),
             .patches = patches,
             .preset = option_text(options, "preset"),
             .limit_us = limit_us,

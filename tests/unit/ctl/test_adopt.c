@@ -15,7 +15,10 @@
 #define ALL PROTECT CREATE REST
 #define ADOPTED "neoset/db adopted|completed." NOTHING_LOST
 
-#define HELM "patch sts metadata: {labels: {a: b}, annotations: {meta.helm.sh/release-name: x}};"
+#define HELM                                                                                                 \
+    "patch sts metadata: {labels: {a: b}, annotations: {meta.helm.sh/release-name: x}};"                     \
+    "patch sts metadata: {managedFields: [{manager: helm, operation: Apply, apiVersion: apps/v1, "           \
+    "fieldsType: FieldsV1, fieldsV1: {'f:spec': {'f:selector': {}}}}]};"
 #define ARGO_CD "patch sts metadata: {labels: {argocd.argoproj.io/instance: a}};"
 #define STATUS(set, members) "from get " set ": respond status: {" members "};"
 
@@ -29,10 +32,7 @@ static void the_plan_writes_nothing(void **state)
         {"run adopt db", REFUSED, "", "create NeoSet db*into a NeoSet?*not confirmed|!journal"},
         {ADOPT YAML, DONE, "", "kind: NeoSet|!pause|!annotations"},
         {HELM ADOPT YAML, DONE, "", "helm.sh/resource-policy: keep|!adopts"},
-        {HELM ADOPT DRY, DONE, "", "note *Helm|gets the NeoSet"},
-        {HELM
-         "from get sts: respond metadata: {managedFields: [{manager: helm, operation: Apply}]};" ADOPT DRY,
-         DONE, "", "note *Helm|gets the NeoSet"},
+        {HELM ADOPT DRY, DONE, "", "note *Helm|Helm *upgrade once"},
         {ARGO_CD ADOPT DRY, DONE, "", "are annotated first"},
         {"from dry create neoset: respond metadata: {creationTimestamp: null};" ADOPT DRY, DONE, "",
          "!not yet"},

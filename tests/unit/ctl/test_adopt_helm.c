@@ -1,182 +1,198 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What `neosetctl adopt` and its --undo do with Helm's record of a release. tests/e2e/convert runs Helm. */
+ * What `neosetctl adopt` and its --undo refuse and advise for a Helm release. tests/e2e/convert runs Helm. */
 #include "adopt_table.h"
 #include "base/json_make.h"
 #include "ctl/helm_record.h"
 #include "kube/pem.h"
 
-#define PASSWORD                                                                                             \
-    "---\n# Source: c/templates/secret.yaml\nkind: Secret\nmetadata: {name: db}\ndata: {a: Pl4nted}\n"
-#define SET(metadata)                                                                                        \
-    "---\n# Source: c/templates/db.yaml\napiVersion: apps/v1 # as written\nkind: StatefulSet\nmetadata: "    \
-    "{" metadata "}\nspec: {replicas: 1}\n"
-#define AUTOSCALER                                                                                           \
-    "---\nkind: HorizontalPodAutoscaler\nspec: {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, "   \
-    "name: db}}\n"
-#define OTHERS SET("name: other") SET("name: db, namespace: other")
-#define MANIFEST PASSWORD SET("name: db") OTHERS AUTOSCALER
+#include <zlib.h>
+
 #define LOOKUP "{{- $live := lookup \"apps/v1\" \"StatefulSet\" .Release.Namespace \"db\" }}"
 
-#define BEFORE                                                                                               \
-    "protect pvc/data-db-0; " PROTECT_ORPHANS "create neoset; " BACK_UP "orphan sts; patch neoset; "
-#define RECORD "patch secret/v1"
-#define UNPAUSE "patch neoset; "
+/* No write goes to a Secret. */
+#define WRITES                                                                                               \
+    "protect pvc/data-db-0; " PROTECT_ORPHANS "create neoset; " BACK_UP                                      \
+    "orphan sts; patch neoset; patch neoset; patch neoset; "
+#define UNDO_WRITES                                                                                          \
+    "protect revision; " BACK_UP                                                                             \
+    "orphan neoset; delete revision; create sts; patch pod/db-0; patch sts; patch sts; " DROP_BACKUP         \
+        DROP_BACKUP
 #define ADOPTED "neoset/db adopted|completed." NOTHING_LOST
-#define NOT_UPDATED "record of the release is not updated"
+#define CLIENT_SIDE "Helm deploys StatefulSet db without server-side apply"
+#define UPGRADE "`helm upgrade r CHART -n default YOUR_FLAGS"
 
-static cJSON *release_with(const char *manifest, const char *template)
+#define MANAGED(operation, fields)                                                                           \
+    "patch sts metadata: {managedFields: [{manager: helm, operation: " operation ", apiVersion: apps/v1, "   \
+    "fieldsType: FieldsV1, fieldsV1: {'f:spec': {" fields "}}}]};"
+#define FLUX "patch sts metadata: {labels: {" HELM_FLUX_NAME ": hr, " HELM_FLUX_NAMESPACE ": flux}};"
+#define STATUS(number, status) "patch secret/v" number " metadata: {labels: {status: " status "}};"
+#define PATCHED(spec) ADOPT " --patch {\"spec\":{" spec "}}"
+
+static cJSON *release_with(const char *apply_method, const char *template)
 {
     CLEANUP_FREE char *data = kube_base64_encode(template);
-    return json_make("{manifest: %s, chart: {templates: [{name: %s, data: %s}]}}", manifest,
-                     "templates/leave.yaml", data);
+    return json_make("{manifest: %s, apply_method: %s, chart: {templates: [{name: %s, data: %s}]}}", "---",
+                     apply_method, "templates/leave.yaml", data);
 }
 
-/* The statement that stores a revision. */
-static char *revision(int number, const char *status, const cJSON *release)
+/* As Helm stores it in a Secret. */
+static char *encode(const cJSON *release)
 {
-    CLEANUP_FREE char *data = helm_record_encode(release);
-    return xasprintf(
-        "create secret/v%d metadata: {labels: {owner: helm, name: r, status: %s, version: '%d'}}, "
-        "data: {release: %s};",
-        number, status, number, data);
+    CLEANUP_FREE char *text = json_print(release);
+    unsigned char bytes[4096];
+    z_stream stream = {.next_in = (unsigned char *)text,
+                       .avail_in = (uInt)strlen(text),
+                       .next_out = bytes,
+                       .avail_out = sizeof bytes};
+    assert_int_equal(
+        deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + 16, MAX_MEM_LEVEL, Z_DEFAULT_STRATEGY),
+        Z_OK);
+    assert_int_equal(deflate(&stream, Z_FINISH), Z_STREAM_END);
+    deflateEnd(&stream);
+    CLEANUP_FREE char *encoded = kube_base64_encode_bytes(bytes, stream.total_out);
+    return kube_base64_encode(encoded);
 }
 
-static char *setup_with(const cJSON *release)
-{
-    CLEANUP_FREE char *first = revision(1, "deployed", release);
-    return xasprintf("%s; patch sts metadata: {annotations: {" HELM_RELEASE_NAME
-                     ": r, " HELM_RELEASE_NAMESPACE ": default}}; %s",
-                     with_statefulset.setup, first);
-}
-
+/* Helm has applied the StatefulSet server-side. Revision 1 is superseded, and 2 is this release. */
 static void check_release(const cJSON *release, const struct row *rows, size_t count)
 {
-    CLEANUP_FREE char *setup = setup_with(release);
+    CLEANUP_FREE char *data = encode(release);
+    CLEANUP_FREE char *setup = xasprintf(
+        "%s; patch sts metadata: {annotations: {" HELM_RELEASE_NAME ": r, " HELM_RELEASE_NAMESPACE
+        ": default}};" MANAGED(
+            "Apply",
+            "'f:selector': {}, 'f:revisionHistoryLimit': {}") "create secret/v1 metadata: {labels: {owner: "
+                                                              "helm, name: r, status: superseded, version: "
+                                                              "'1'}};"
+                                                              "create secret/v2 metadata: {labels: {owner: "
+                                                              "helm, name: r, status: deployed, version: "
+                                                              "'2'}}, data: {release: %s}",
+        with_statefulset.setup, data);
     check_rows(&(struct table){run_adopt, setup}, rows, count);
 }
 
-static cJSON *stored(const struct world *world, const char *name)
+static void check_method(const char *apply_method, const struct row *rows, size_t count)
 {
-    CLEANUP_JSON cJSON *secret = get_object(world, name);
-    return helm_record_decode(secret);
+    CLEANUP_JSON cJSON *release = release_with(apply_method, "");
+    check_release(release, rows, count);
 }
 
-static void add_revision(struct world *world, int number, const char *status, const cJSON *release)
-{
-    CLEANUP_FREE char *statement = revision(number, status, release);
-    run_script(world, statement, ";");
-}
-
-static void the_record_gets_the_neoset_and_is_restored_exactly(void **state)
-{
-    (void)state;
-    CLEANUP_JSON cJSON *release = release_with(MANIFEST, "");
-    json_add_item(release, "config", row_parse("{id: 9007199254740993, managedFields: [a], off: null}"));
-    CLEANUP_FREE char *setup = setup_with(release);
-    CLEANUP_WORLD struct world world;
-    play(&(struct table){run_adopt, setup}, "", &world);
-    add_revision(&world, 2, "failed", release);
-    run_script(&world, ADOPT " --patch {\"spec\":{\"minReadySeconds\":3}}", ";");
-    assert_string_equal(buf_text(&world.writes), BEFORE RECORD "; " UNPAUSE);
-
-    CLEANUP_JSON cJSON *adopted = stored(&world, "secret/v1");
-    static const char *const parts[] = {PASSWORD "---\n# Source: c/templates/db.yaml\n",
-                                        "apiVersion: apps.neo.io/v1alpha1\nkind: NeoSet\n",
-                                        "helm.sh/resource-policy: keep",
-                                        "type: RollingUpdate",
-                                        "minReadySeconds: 3",
-                                        OTHERS,
-                                        "scaleTargetRef:*kind: NeoSet"};
-    for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-        if (!has_part(json_str(adopted, "manifest"), parts[i]))
-            fail_msg("no %s in %s", parts[i], json_str(adopted, "manifest"));
-    CLEANUP_FREE char *journal = ctl_journal_path(1);
-    /* Each encoded record begins with gzip's header. The twin shows that other bodies are kept. */
-    assert_string_equal(
-        journal_fixture_sql(journal, "SELECT count(*) FROM body WHERE CAST(bytes AS TEXT) LIKE '%SDRzSU%'"),
-        "0");
-    assert_string_equal(
-        journal_fixture_sql(journal,
-                            "SELECT count(*) > 0 FROM body WHERE CAST(bytes AS TEXT) LIKE '%,gone%'"),
-        "1");
-
-    /* As after an upgrade, and a rollback to the first revision. */
-    run_script(&world, "patch secret/v1 metadata: {labels: {status: superseded}}", ";");
-    add_revision(&world, 3, "deployed", adopted);
-    run_script(&world, "wait 10;" UNDO, ";");
-    assert_int_equal(world.result, 0);
-    CLEANUP_JSON cJSON *first = stored(&world, "secret/v1"), *third = stored(&world, "secret/v3");
-    assert_true(json_equal(first, release) && json_equal(third, release));
-}
-
-static void a_neoset_that_a_failed_rollback_never_created_gets_the_running_spec(void **state)
-{
-    (void)state;
-    CLEANUP_JSON cJSON *running = release_with(MANIFEST, "");
-    CLEANUP_JSON cJSON *failed =
-        release_with(PASSWORD "---\nkind: NeoSet\nmetadata: {name: db}\nspec: {replicas: 7}\n", "");
-    CLEANUP_FREE char *setup = setup_with(running);
-    CLEANUP_WORLD struct world world;
-    play(&(struct table){run_adopt, setup}, "patch secret/v1 metadata: {labels: {status: superseded}}",
-         &world);
-    add_revision(&world, 2, "failed", failed);
-    run_script(&world, ADOPT, ";");
-    assert_string_equal(buf_text(&world.writes), BEFORE "patch secret/v2; " UNPAUSE);
-    CLEANUP_JSON cJSON *adopted = stored(&world, "secret/v2");
-    assert_true(has_part(json_str(adopted, "manifest"), "kind: NeoSet*replicas: 1"));
-
-    run_script(&world, "wait 10;" UNDO, ";");
-    CLEANUP_JSON cJSON *restored = stored(&world, "secret/v2");
-    assert_true(json_equal(restored, failed));
-}
-
-static void the_write_resumes_and_a_rejection_is_a_warning(void **state)
+static void the_record_is_only_read_and_the_next_step_is_an_upgrade(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {ADOPT DRY, DONE, "", "Helm *its record of the release gets the NeoSet|!Warning"},
-        {ADOPT, DONE, BEFORE RECORD "; " UNPAUSE, "!Warning|" ADOPTED},
-        {ADOPT ";" ADOPT, DONE, "", "adopted already|!Warning"},
-        {"patch secret/v1 metadata: {labels: {status: failed}};" ADOPT, DONE, BEFORE RECORD "; " UNPAUSE,
-         ADOPTED},
-        {"at " RECORD ": " TOUCH("secret/v1") ";" ADOPT, DONE, BEFORE RECORD " 409; " RECORD "; " UNPAUSE,
-         ADOPTED},
-        {KILLED(ADOPT, "orphan sts > list secret") ADOPT, DONE, RECORD "; " UNPAUSE, ADOPTED},
-        {KILLED(ADOPT, RECORD) ADOPT, DONE, UNPAUSE, ADOPTED},
-        {"at " RECORD ": lose response;" ADOPT, DONE, BEFORE RECORD "; " UNPAUSE, ADOPTED},
-        {"at " RECORD ": delay 5000;" ADOPT BRIEFLY, TIMED_OUT, BEFORE RECORD "; ", "resumes"},
-        {"at " RECORD ": reject 403;" ADOPT, DONE, BEFORE RECORD " 403; " UNPAUSE,
-         NOT_UPDATED "*may not patch*first upgrade|" ADOPTED},
-        {"at " RECORD ": reject 422;" ADOPT, DONE, BEFORE RECORD " 422; " UNPAUSE, NOT_UPDATED "|" ADOPTED},
-        {"at " RECORD ": reject 403;" ADOPT ";" ADOPT, DONE, RECORD "; ", "!Warning"},
-        {"at " RECORD ": reject 403;" ADOPT "; at " RECORD ": delay 5000;" ADOPT BRIEFLY, TIMED_OUT,
-         RECORD "; ", ""},
-        {"from list secret: reject 403;" ADOPT, DONE, BEFORE UNPAUSE, NOT_UPDATED "*cannot be read|" ADOPTED},
-        {ADOPT "; wait 10; at " RECORD ": reject 403;" UNDO ";" UNDO, DONE, RECORD "; ", "!Warning"},
-        {ADOPT "; wait 10; at " RECORD ": reject 403;" UNDO "; at " RECORD ": reject 403;" UNDO, DONE,
-         RECORD " 403; ", NOT_UPDATED "*still have the NeoSet"},
-        {ADOPT "; wait 10; at " RECORD ": reject 403;" UNDO "; at " RECORD ": delay 5000;" UNDO BRIEFLY,
-         TIMED_OUT, RECORD "; ", ""},
+        {ADOPT DRY, DONE, "",
+         "Helm *unchanged values*" UPGRADE " --post-renderer neoset --server-side=true`"},
+        {ADOPT, DONE, WRITES,
+         "neoset/db adopted*next: upgrade once*" UPGRADE "|!Warning|!--post-renderer-args"},
+        {ADOPT ";" ADOPT, DONE, "", "adopted already*next, unless you have done so: upgrade once"},
+        {"from list secret: reject 403;" ADOPT, DONE, WRITES, "!Warning|" ADOPTED},
+        {ADOPT "; wait 10;" UNDO DRY, DONE, "",
+         "Helm *without the post-renderer: " UPGRADE " --server-side=true`"},
+        {ADOPT "; wait 10;" UNDO, DONE, UNDO_WRITES,
+         "owns its pods again*next: upgrade once*needs the NeoSet CRD"},
+        {FLUX ADOPT, DONE, WRITES,
+         "adopted*next: keep HelmRelease hr suspended*change nothing else*resume|!helm upgrade"},
+        {FLUX ADOPT "; wait 10;" UNDO, DONE, UNDO_WRITES,
+         "next: keep HelmRelease hr suspended, remove|!helm upgrade"},
     };
-    CLEANUP_JSON cJSON *release = release_with(MANIFEST, "");
-    check_release(release, rows, ARRAY_SIZE(rows));
+    check_method("ssa", rows, ARRAY_SIZE(rows));
+    check_rows(&with_statefulset, &(struct row){ADOPT ";" ADOPT, DONE, "", "adopted already|!next"}, 1);
 }
 
-static void a_release_with_server_side_apply_gets_the_neoset_for_a_rollback(void **state)
+static void client_side_helm_is_refused(void **state)
 {
     (void)state;
-    CLEANUP_JSON cJSON *release = release_with(MANIFEST, "");
-    json_add_str(release, "apply_method", "ssa");
-    check_release(release, &(struct row){ADOPT, DONE, BEFORE RECORD "; " UNPAUSE, "!Warning|" ADOPTED}, 1);
+    static const struct row by_managers[] = {
+        {MANAGED("Update", "'f:selector': {}") ADOPT, REFUSED, "",
+         CLIENT_SIDE "*Helm 4.2*" UPGRADE " --server-side=true`|!journal"},
+        {MANAGED("Update", "'f:selector': {}") "from list secret: reject 403;" ADOPT DRY, REFUSED, "",
+         CLIENT_SIDE},
+        {MANAGED("Apply", "'f:replicas': {}") ADOPT, REFUSED, "", CLIENT_SIDE},
+        {FLUX MANAGED("Update", "'f:selector': {}") ADOPT, REFUSED, "",
+         "upgrade.serverSideApply*`flux reconcile helmrelease hr -n flux --force`|!helm upgrade"},
+        /* An earlier neosetctl began such an adoption. */
+        {BEGUN MANAGED("Update", "'f:selector': {}") ADOPT, DONE,
+         BACK_UP "orphan sts; patch neoset; patch neoset; ", ADOPTED},
+    };
+    check_method("ssa", by_managers, ARRAY_SIZE(by_managers));
+    check_method("csa", &(struct row){ADOPT, REFUSED, "", CLIENT_SIDE}, 1);
+    /* werf applies server-side, and its record names no method. */
+    check_method("", &(struct row){ADOPT, DONE, WRITES, ADOPTED}, 1);
 }
 
-static void a_record_that_lacks_the_set_stays(void **state)
+static void a_pending_release_is_refused(void **state)
 {
     (void)state;
-    CLEANUP_JSON cJSON *other = release_with(OTHERS, "");
-    check_release(other, &(struct row){ADOPT, DONE, BEFORE UNPAUSE, NOT_UPDATED "*lacks the set|" ADOPTED},
-                  1);
+    static const struct row rows[] = {
+        {STATUS("1", "deployed") STATUS("2", "pending-upgrade") ADOPT, REFUSED, "",
+         "Helm has not finished*`helm rollback r 1 -n default --server-side=true`|!journal"},
+        {STATUS("2", "pending-install") MANAGED("Update", "'f:selector': {}") ADOPT, REFUSED, "",
+         "`helm rollback r 2 "},
+        {FLUX STATUS("2", "pending-upgrade") ADOPT, REFUSED, "", "resume HelmRelease hr|!helm rollback"},
+        /* The rollback leaves the killed revision pending. */
+        {STATUS("1", "pending-upgrade") ADOPT, DONE, WRITES, ADOPTED},
+    };
+    check_method("ssa", rows, ARRAY_SIZE(rows));
+}
+
+static void the_record_of_flux_is_beside_its_helmrelease(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {"patch sts metadata: {annotations: {" HELM_RELEASE_NAMESPACE ": other}};" ADOPT DRY, DONE, "", ""},
+        {"patch sts metadata: {annotations: {" HELM_RELEASE_NAMESPACE ": other}, labels: {" HELM_FLUX_NAME
+         ": hr, " HELM_FLUX_NAMESPACE ": default}};" ADOPT DRY,
+         REFUSED, "", CLIENT_SIDE},
+    };
+    check_method("csa", rows, ARRAY_SIZE(rows));
+}
+
+#define VAULT                                                                                                \
+    "controller off; patch sts spec: {updateStrategy: {type: OnDelete, rollingUpdate: null}, template: "     \
+    "{spec: {containers: [{name: vault, image: 'db:1'}]}}}; wait 5;" MANAGED("Apply", "'f:selector': {}")
+#define ANNOTATED "patch sts metadata: {annotations: {apps.neo.io/preset: vault}};"
+#define PRESET ADOPT DRY " --preset vault"
+#define RESETS(path) "sets spec." path ", which Helm's next upgrade would reset"
+
+static void a_preset_that_helm_would_reset_is_refused(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {VAULT PRESET, REFUSED, "",
+         RESETS("updateStrategy.type") "*`apps.neo.io/preset: vault`*StatefulSet itself"},
+        {VAULT ANNOTATED PRESET, DONE, "", "!reset"},
+        {VAULT ANNOTATED ADOPT DRY, DONE, "", "!reset"},
+        {VAULT PRESET " --also-in-post-renderer", DONE, "", "after --post-renderer-args"},
+        {VAULT PRESET " -o yaml", DONE, "", "type: RollingUpdate"},
+        {VAULT "patch sts spec: {updateStrategy: {type: RollingUpdate}}; wait 5;" PRESET, DONE, "",
+         "!reset|!remove its hooks"},
+        {VAULT FLUX ANNOTATED ADOPT DRY, REFUSED, "", RESETS("updateStrategy.type") "*presets/vault.yaml"},
+        {VAULT FLUX PRESET " --also-in-post-renderer", DONE, "", "with your preset or patch"},
+        /* The annotation makes Helm send the preset, and not a patch of it. */
+        {VAULT ANNOTATED PATCHED("\"updateStrategy\":{\"primary\":{\"count\":2}}") DRY, REFUSED, "",
+         RESETS("updateStrategy.primary.count") "*--also-in-post-renderer|!apps.neo.io/preset"},
+        {VAULT ANNOTATED PATCHED("\"hooks\":{\"afterUpdate\":{\"timeoutSeconds\":7}}") DRY, DONE, "",
+         "!reset"},
+    };
+    check_method("ssa", rows, ARRAY_SIZE(rows));
+}
+
+static void a_patch_that_helm_would_reset_is_refused(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {PATCHED("\"updateStrategy\":{\"type\":\"InPlace\"}"), REFUSED, "",
+         RESETS("updateStrategy.type") "*--post-renderer-args|!journal"},
+        {PATCHED("\"template\":{\"spec\":{\"priorityClassName\":\"a\"}}"), REFUSED, "", RESETS("template")},
+        {PATCHED("\"revisionHistoryLimit\":3"), REFUSED, "", RESETS("revisionHistoryLimit")},
+        {FLUX PATCHED("\"revisionHistoryLimit\":3"), REFUSED, "", "HelmRelease's post-renderer"},
+        {PATCHED("\"revisionHistoryLimit\":3") " --also-in-post-renderer", DONE, WRITES, ADOPTED},
+        {PATCHED("\"minReadySeconds\":3,\"updateStrategy\":{\"type\":\"RollingUpdate\"}"), DONE, WRITES,
+         ADOPTED},
+    };
+    check_method("ssa", rows, ARRAY_SIZE(rows));
 }
 
 static void a_chart_that_looks_up_a_statefulset_is_refused(void **state)
@@ -185,13 +201,13 @@ static void a_chart_that_looks_up_a_statefulset_is_refused(void **state)
     static const struct row rows[] = {
         {ADOPT, REFUSED, "", "looks up a StatefulSet in templates/leave.yaml*--allow-lookup|!journal"},
         {ADOPT DRY, REFUSED, "", "templates/leave.yaml"},
-        {ADOPT " --allow-lookup", DONE, BEFORE RECORD "; " UNPAUSE, ADOPTED},
+        {ADOPT " --allow-lookup", DONE, WRITES, ADOPTED},
         {KILLED(ADOPT " --allow-lookup", "create neoset > get sts") ADOPT DRY, DONE, "", "exists, paused"},
         {ADOPT " --allow-lookup; wait 10;" UNDO DRY, DONE, "", "!lookup"},
         {"from list secret: reject 403;" ADOPT DRY, DONE, "", "!lookup"},
-        {"patch secret/v1 data: {release: AAAA};" ADOPT DRY, DONE, "", "cannot be read"},
+        {"patch secret/v2 data: {release: AAAA};" ADOPT DRY, DONE, "", "!lookup"},
     };
-    CLEANUP_JSON cJSON *release = release_with(MANIFEST, LOOKUP);
+    CLEANUP_JSON cJSON *release = release_with("ssa", LOOKUP);
     check_release(release, rows, ARRAY_SIZE(rows));
 }
 
@@ -209,7 +225,7 @@ static void only_a_call_in_an_action_is_a_lookup(void **state)
         {"# lookup \"apps/v1\" \"StatefulSet\"\n{{ eq .Values.kind \"StatefulSet\" }}", DONE},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        CLEANUP_JSON cJSON *release = release_with(MANIFEST, cases[i].template);
+        CLEANUP_JSON cJSON *release = release_with("ssa", cases[i].template);
         check_release(release, &(struct row){ADOPT DRY, cases[i].code, "", ""}, 1);
     }
 }
@@ -217,11 +233,12 @@ static void only_a_call_in_an_action_is_a_lookup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_record_gets_the_neoset_and_is_restored_exactly),
-        cmocka_unit_test(the_write_resumes_and_a_rejection_is_a_warning),
-        cmocka_unit_test(a_neoset_that_a_failed_rollback_never_created_gets_the_running_spec),
-        cmocka_unit_test(a_release_with_server_side_apply_gets_the_neoset_for_a_rollback),
-        cmocka_unit_test(a_record_that_lacks_the_set_stays),
+        cmocka_unit_test(the_record_is_only_read_and_the_next_step_is_an_upgrade),
+        cmocka_unit_test(client_side_helm_is_refused),
+        cmocka_unit_test(a_pending_release_is_refused),
+        cmocka_unit_test(the_record_of_flux_is_beside_its_helmrelease),
+        cmocka_unit_test(a_preset_that_helm_would_reset_is_refused),
+        cmocka_unit_test(a_patch_that_helm_would_reset_is_refused),
         cmocka_unit_test(a_chart_that_looks_up_a_statefulset_is_refused),
         cmocka_unit_test(only_a_call_in_an_action_is_a_lookup),
     };
