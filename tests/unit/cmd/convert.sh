@@ -149,6 +149,12 @@ is "a patch overrides the default" InPlace "$(type_of '' -p 'spec: {updateStrate
 is "a NeoSet keeps its own default" "" "$(set_of db | sed 's#apps/v1, kind: StatefulSet#apps.neo.io/v1alpha1, kind: NeoSet#' |
     convert db | values type)"
 
+recreate='updateStrategy: {type: Recreate}'
+refuses "the type Recreate" "stops all old pods first" "$(set_of db '' "replicas: 2, $recreate")"
+refuses "Recreate with an autoscaler's replicas" "stops all old pods first" "$(set_of db '' "$recreate")"
+is "Recreate for one pod" Recreate "$(set_of db '' "replicas: 1, $recreate" | convert | values type)"
+is "Recreate from a patch" Recreate "$(set_of db '' "$recreate" | convert -p "spec: {$recreate}" | convert db | values type)"
+
 echo 'spec: {replicas: 2, updateStrategy: {type: Recreate, pause: true}}' >"$scratch/patch.yaml"
 patched=$(set_of db '' 'minReadySeconds: 5, updateStrategy: {partition: 1}' |
     convert -p '{"spec":{"minReadySeconds":null,"updateStrategy":{"type":"InPlace"}}}' --patch-file "$scratch/patch.yaml")

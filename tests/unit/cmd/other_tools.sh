@@ -129,8 +129,6 @@ for rule in '{resourceNames: ["web"]}' '{resources: ["pods", 7]}' '{resources: [
 done
 
 recreate='.spec.updateStrategy.type = "Recreate"' limit=.spec.updateStrategy.rollingUpdate.maxUnavailable
-warns "Recreate" "NeoSet db runs old and new pods together under the type Recreate" "$recreate"
-warns "Recreate for one pod" "" "$recreate | .spec.replicas = 1"
 for value in 2 '"100%"'; do warns "maxUnavailable $value" "NeoSet db obeys rollingUpdate.maxUnavailable" "$limit = $value"; done
 warns "maxUnavailable 1" "" "$limit = 1"
 warns "a percentage that comes to one pod" "" "$limit = \"50%\" | .spec.replicas = 3"

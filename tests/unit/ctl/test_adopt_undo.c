@@ -30,11 +30,14 @@ static void the_plan_writes_nothing(void **state)
     (void)state;
     static const struct row rows[] = {
         {UNDO DRY, DONE, "",
-         "can start *yes|create StatefulSet db from|!ControllerRevision|!Helm|!lost*lost|!journal"},
+         "can start *yes|create StatefulSet db from|!ControllerRevision|!Helm|!Recreate|!lost*lost|!journal"},
         {"run adopt --undo db", REFUSED, "", "back to a StatefulSet?*not confirmed|!journal"},
         {UNDO YAML, DONE, "", "kind: StatefulSet|!can start"},
         {"patch neoset spec: {updateStrategy: {maxUnavailable: 2}};" UNDO DRY, DONE, "",
          "lost *maxUnavailable"},
+        {"patch neoset spec: {updateStrategy: {type: Recreate}};" UNDO DRY, DONE, "",
+         "note *from Recreate to RollingUpdate*stops all pods at once"},
+        {UNDO YAML, DONE, "", "type: RollingUpdate\n*rollingUpdate:\n*partition: 0"},
         {"patch neoset metadata: {annotations: {meta.helm.sh/release-name: x}};" UNDO DRY, DONE, "",
          "resource-policy=keep"},
         {"run adopt --undo other" DRY, ERROR_NOT_FOUND, "", "no NeoSet other|!unfinished"},

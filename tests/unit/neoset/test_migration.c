@@ -318,9 +318,10 @@ static void what_only_a_neoset_has_is_left_out_and_named(void **state)
         "'maxUnavailable':'50%','podDisruptionBudget':'db','primary':{'update':'Last'}},'template':{'spec':{"
         "'readinessGates':[{'conditionType':'" NEOSET_GATE "'},{'conditionType':'a.b/c'}]}}}}");
     CLEANUP_JSON cJSON *made = migration_statefulset(neoset, NULL);
-    expect_patch(json_copy(json_get(made, "spec")),
-                 "{'updateStrategy':{'type':'RollingUpdate'},'template':{'spec':{"
-                 "'readinessGates':[{'conditionType':'a.b/c'}]}},'volumeClaimTemplates':[]}");
+    expect_patch(
+        json_copy(json_get(made, "spec")),
+        "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':0}},'template':{'spec':{"
+        "'readinessGates':[{'conditionType':'a.b/c'}]}},'volumeClaimTemplates':[]}");
     assert_string_equal(kube_object_annotation(made, "helm.sh/resource-policy"), "keep");
     struct migration_list lost;
     migration_lost_on_return(neoset, made, &lost);
