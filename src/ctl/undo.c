@@ -168,23 +168,35 @@ static void warn_of_pruned_config(struct ctl_server *server, const cJSON *set, c
     }
 }
 
+/* The undo goes ahead, because whoever is on call may not have Helm. */
+static void warn_of_helm(struct ctl_server *server, const struct undo_advice *advice)
+{
+    if (!advice->uses_helm)
+        return;
+    CLEANUP_FREE char *line =
+        xasprintf("Helm does not learn of an undo. It can record the bad release as deployed, and roll back "
+                  "to it later. So run `%s` afterwards%s",
+                  advice->command, advice->caveat);
+    warnings_print(&server->warnings, line);
+}
+
 static int check_configuration(struct ctl_server *server, const struct ctl_undo *undo, struct error **err)
 {
     const struct undo_advice *advice = &undo->advice;
     if (advice->is_only_hash)
-        return error_set(err, ERROR_REFUSED,
-                         "revision %" PRId64
-                         " differs only in a hash of configuration (%s), and undo restores no "
-                         "ConfigMap or Secret, so the pods would restart with the same settings; nothing was "
-                         "written. Restore the configuration with `%s`%s. If you have done that by hand, add "
-                         "--config-restored",
-                         undo->number, advice->hash, advice->command, advice->caveat);
+        return error_set(
+            err, ERROR_REFUSED,
+            "revision %" PRId64 " differs only in a hash of configuration (%s), and undo restores no "
+            "ConfigMap or Secret, so the pods would restart with the same settings; nothing was "
+            "written. Restore the configuration with `%s`%s. If you have restored it by hand, add "
+            "--config-restored",
+            undo->number, advice->hash, advice->command, advice->caveat);
     if (!advice->hash)
         return 0;
     CLEANUP_FREE char *line =
         xasprintf("undo restores the annotation %s, but not the ConfigMap or Secret behind "
-                  "it. Restore that with `%s`%s",
-                  advice->hash, advice->command, advice->caveat);
+                  "it. Restore that with `%s`",
+                  advice->hash, advice->command);
     warnings_print(&server->warnings, line);
     return 0;
 }
@@ -300,6 +312,7 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
         r = check_configuration(server, ret, err);
     if (r == 0 && !ret->is_there) {
         other_tools_warn_of_gitops(server, set);
+        warn_of_helm(server, &ret->advice);
         warn_of_pruned_config(server, set, ret);
         r = check_group(server, set, revisions, ret, number > 0, err);
     }

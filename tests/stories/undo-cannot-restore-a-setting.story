@@ -16,10 +16,10 @@ wait_until pod_is db-2 '.metadata.annotations["checksum/config"]' b
 behave db-2 never-ready
 wait_until 200 phase_is db Failed
 Then the status, the Event, why and undo name helm rollback
-wait_until message_says db "helm rollback shop -n $namespace"
-wait_until event_says "RolloutFailed: .*helm rollback shop -n $namespace"
-assert why_says db "Next: helm rollback shop -n $namespace"
-assert matches "helm rollback shop -n $namespace.*helm history.*exit 2$" "$(undo)"
+wait_until message_says db "helm rollback shop REVISION --server-side=true -n $namespace"
+wait_until event_says "RolloutFailed: .*helm rollback shop REVISION --server-side=true -n $namespace"
+assert why_says db "Next: helm rollback shop REVISION --server-side=true -n $namespace"
+assert matches "helm rollback shop REVISION --server-side=true -n $namespace.*helm history.*exit 2$" "$(undo)"
 assert matches 'exit 2$' "$(undo --to-revision 1)"
 assert is b "$(get neoset db '.spec.template.metadata.annotations["checksum/config"]')"
 

@@ -575,7 +575,7 @@ static void undo_warns_of_config_that_was_pruned(void **state)
     stage_write(stage, "PATCH", SETS "/mysql",
                 "{'metadata':{'annotations':{'meta.helm.sh/release-name':'shop'}}}");
     expect_run(stage, "undo mysql --to-revision 1", 0, "is rolling back",
-               "run: helm rollback shop -n default");
+               "run: helm rollback shop REVISION --server-side=true -n default");
 }
 
 static void undo_refuses_and_writes_nothing(void **state)

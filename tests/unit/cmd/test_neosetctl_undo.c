@@ -93,7 +93,7 @@ static void names_the_way_back_of_the_deployment_tool(void **state)
     static const char *const table[][2] = {
         {"", "kubectl edit configMap/NAME -n prod"},
         {",'annotations':{'meta.helm.sh/release-name':'shop','meta.helm.sh/release-namespace':'ops'}",
-         "helm rollback shop -n ops"},
+         "helm rollback shop REVISION --server-side=true -n ops"},
         {",'annotations':{'meta.helm.sh/release-name':'shop'},'labels':{'helm.toolkit.fluxcd.io/"
          "name':'shop'}",
          "git revert COMMIT"},
@@ -105,8 +105,28 @@ static void names_the_way_back_of_the_deployment_tool(void **state)
         struct ctl_undo undo;
         assert_int_equal(ctl_undo_choose(set, revisions, 1, &undo, NULL), 0);
         assert_string_equal(undo.advice.command, table[i][1]);
-        assert_int_equal(strstr(undo.advice.effect, "helm history") != NULL,
+        assert_int_equal(strstr(undo.advice.effect, "`helm history shop -n ops`") != NULL,
                          str_starts_with(table[i][1], "helm"));
+        ctl_undo_done(&undo);
+    }
+}
+
+/* A rollback with Helm would leave the annotation of `neosetctl restart` in place. */
+static void only_an_undo_takes_back_a_restart(void **state)
+{
+    (void)state;
+    static const char *const table[][2] = {
+        {ANNOTATED("'kubectl.kubernetes.io/restartedAt':'now'", "mysql:8.0"), "neosetctl undo mysql -n prod"},
+        {ANNOTATED("'kubectl.kubernetes.io/restartedAt':'now'", "mysql:8.1"),
+         "helm rollback shop REVISION --server-side=true -n prod"},
+    };
+    CLEANUP_JSON cJSON *revisions = three_revisions();
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        CLEANUP_JSON cJSON *set = set_with(table[i][0], STATUS("mysql-a", "mysql-d"),
+                                           ",'annotations':{'meta.helm.sh/release-name':'shop'}");
+        struct ctl_undo undo;
+        assert_int_equal(ctl_undo_choose(set, revisions, 1, &undo, NULL), 0);
+        assert_string_equal(undo.advice.command, table[i][1]);
         ctl_undo_done(&undo);
     }
 }
@@ -419,6 +439,7 @@ int main(void)
         cmocka_unit_test(chooses_the_revision_that_people_mean),
         cmocka_unit_test(tells_a_hash_of_configuration_from_other_annotations),
         cmocka_unit_test(names_the_way_back_of_the_deployment_tool),
+        cmocka_unit_test(only_an_undo_takes_back_a_restart),
         cmocka_unit_test(another_tools_rollout_of_an_earlier_revision_is_refused),
         cmocka_unit_test(refuses_with_a_sentence),
         cmocka_unit_test(what_was_not_seen_stable_is_gone_to_only_when_asked),

@@ -6,6 +6,11 @@
 #include "neoset/model/rules/template.h"
 #include "volume/gitops.h"
 
+#define HELM_ROLLBACK "helm rollback "
+/* Without a revision, Helm goes back one upgrade, even to a failed one. Without the flag, it applies as that
+ * revision did, which may be client-side. */
+#define HELM_ROLLBACK_ARGUMENTS " REVISION --server-side=true"
+
 enum { OBJECTS_NAMED_MAX = 8 };
 
 /* Flux installs charts as Helm releases, but would revert a `helm rollback`. So GitOps comes first. */
@@ -19,10 +24,22 @@ char *undo_command_of_tool(const cJSON *object)
     const char *namespace = kube_object_annotation(object, "meta.helm.sh/release-namespace");
     CLEANUP_FREE char *release_word = str_shell_word(release);
     CLEANUP_FREE char *namespace_word = str_shell_word(namespace ?: kube_object_namespace(object));
-    return xasprintf("helm rollback %.80s -n %.80s", release_word, namespace_word);
+    return xasprintf(HELM_ROLLBACK "%.80s" HELM_ROLLBACK_ARGUMENTS " -n %.80s", release_word, namespace_word);
 }
 
-static void find_hash(const char *present, const char *earlier, struct undo_advice *advice)
+/* An upgrade that is still waiting would see a Ready NeoSet after the rollback, and succeed. Only Helm's own
+ * record tells which revision was good. A revision from before the adoption has a StatefulSet, and is
+ * refused. */
+static char *caveat_of_helm(const char *rollback)
+{
+    const char *release = rollback + strlen(HELM_ROLLBACK);
+    const char *arguments = strstr(release, HELM_ROLLBACK_ARGUMENTS);
+    return xasprintf(". Cancel a running upgrade first, and take the last good REVISION from `helm history "
+                     "%.*s%s`. If the rollback is refused, deploy the old values",
+                     (int)(arguments - release), release, arguments + strlen(HELM_ROLLBACK_ARGUMENTS));
+}
+
+static void compare_templates(const char *present, const char *earlier, struct undo_advice *advice)
 {
     struct template_diff diff;
     template_diff_make(present, earlier, &diff);
@@ -39,6 +56,9 @@ static void find_hash(const char *present, const char *earlier, struct undo_advi
             advice->hash = xstrdup(annotation->string);
     }
     advice->is_only_hash = advice->hash && !has_other_change;
+    advice->is_only_restart = !diff.spec_differs && !diff.labels->child &&
+                              cJSON_GetArraySize(diff.annotations) == 1 &&
+                              json_get(diff.annotations, NEOSET_RESTARTED_AT);
     /* diff.images lacks a container that has moved in its list. */
     CLEANUP_JSON cJSON *images = admission_images(diff.from, diff.from);
     CLEANUP_JSON cJSON *earlier_images = admission_images(diff.to, diff.to);
@@ -63,19 +83,19 @@ static char *command_to_edit(const struct cached_set *set, const char *template)
 
 void undo_advice_make(const struct cached_set *set, const char *earlier, struct undo_advice *ret)
 {
-    *ret = (struct undo_advice){.caveat = ""};
+    *ret = (struct undo_advice){0};
     if (earlier && set->template_text)
-        find_hash(set->template_text, earlier, ret);
+        compare_templates(set->template_text, earlier, ret);
+    ret->uses_tool = set->tool_undo && !ret->is_only_restart;
+    ret->uses_helm = ret->uses_tool && str_starts_with(set->tool_undo, HELM_ROLLBACK);
+    ret->caveat = ret->uses_helm ? caveat_of_helm(set->tool_undo) : xstrdup("");
     CLEANUP_FREE char *undo = xasprintf("neosetctl undo %s -n %s", set->name, set->namespace);
     const char *warning = ret->keeps_images ? "" : ", but " NEOSET_UNDO_WARNING;
     if (!ret->hash) {
-        ret->command = STEAL(undo);
-        ret->effect = xasprintf("rolls back%s", warning);
-    } else if (set->tool_undo) {
+        ret->command = xstrdup(ret->uses_tool ? set->tool_undo : undo);
+        ret->effect = xasprintf("rolls back%s%s", warning, ret->caveat);
+    } else if (ret->uses_tool) {
         ret->command = xstrdup(set->tool_undo);
-        /* Helm goes back one upgrade, even to a failed one. Only its own Secrets tell which one was good. */
-        if (str_starts_with(ret->command, "helm "))
-            ret->caveat = "; after several upgrades, add the last good revision from `helm history`";
         ret->effect = xasprintf("rolls back with the configuration behind %s, unlike an undo%s%s", ret->hash,
                                 warning, ret->caveat);
     } else {
@@ -92,5 +112,6 @@ void undo_advice_done(struct undo_advice *advice)
     free(advice->hash);
     free(advice->command);
     free(advice->effect);
+    free(advice->caveat);
     *advice = (struct undo_advice){0};
 }

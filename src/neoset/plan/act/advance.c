@@ -4,6 +4,7 @@
 #include "neoset/plan/act/act.h"
 
 #include "base/sha256.h"
+#include "neoset/model/rules/undo_advice.h"
 
 static char *describe_selection(const struct plan *plan, const char *from)
 {
@@ -96,11 +97,15 @@ static void warn_of_dropped_mounts(struct plan *plan, int step)
         return;
     for (size_t i = 0; i < plan->set->claim_template_count; i++) {
         const char *claim = plan->set->claim_templates[i].name;
-        if (template_mounts(from, claim) && !template_mounts(to, claim))
-            plan_event(plan, step, true, "ClaimUnmounted", NULL,
-                       "The new template no longer mounts the claim %s, so updated pods run without that "
-                       "data. If that is a mistake: neosetctl undo %s -n %s (" NEOSET_UNDO_WARNING ").",
-                       claim, plan->set->name, plan->set->namespace);
+        if (!template_mounts(from, claim) || template_mounts(to, claim))
+            continue;
+        CLEANUP_UNDO_ADVICE struct undo_advice back;
+        undo_advice_make(plan->set, from, &back);
+        plan_event(
+            plan, step, true, "ClaimUnmounted", NULL,
+            "The new template no longer mounts the claim %s, so updated pods run without that data. If "
+            "that is a mistake, `%s` %s.",
+            claim, back.command, back.effect);
     }
 }
 
