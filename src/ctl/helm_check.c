@@ -3,14 +3,13 @@
 
 #include "base/json_index.h"
 #include "base/json_make.h"
+#include "ctl/helm_folded.h"
 #include "ctl/helm_record.h"
 #include "ctl/yaml.h"
 #include "kube/object.h"
 
 /* The policy's binding selects by this label. Its value is the NeoSet's name. */
 #define CHECK_LABEL "apps.neo.io/helm-check"
-/* Helm 4 gives a post-renderer this annotation in place of the comment "# Source:". */
-#define HELM_FILENAME_ANNOTATION "postrenderer.helm.sh/postrender-filename"
 
 bool helm_check_is(const cJSON *object)
 {

@@ -2,8 +2,8 @@
  *
  * Reads the objects of -f FILE|DIR|- as kubectl does: YAML or JSON, with documents in order and a List
  * expanded to its items. A directory's *.yaml, *.yml and *.json files are read in name order; -R includes
- * subdirectories. Helm's lines about a download may come first. The total size and the numbers of files and
- * objects are limited.
+ * subdirectories. Helm's lines about a download may come first, and its damage to folded values is undone.
+ * The total size and the numbers of files and objects are limited.
  *
  * Checks only that each document is an object with an apiVersion, a kind and a name. Never contacts a
  * cluster. */

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * table.c has the warnings, objects.c finds the objects that they depend on, helm.c reads a chart's
- * output and release, network.c evaluates NetworkPolicies, zones.c orders a rollout group, and argocd.c reads
- * Argo CD's Applications. */
+ * table.c has the warnings, objects.c finds the objects that they depend on, network.c evaluates
+ * NetworkPolicies, zones.c orders a rollout group, and argocd.c reads Argo CD's Applications. */
 #pragma once
 
 #include "ctl/other_tools/other_tools.h"
@@ -42,7 +41,3 @@ char *other_tools_zone_order(struct other_tools *tools, const cJSON *set);
 /* The set's Application if it uses server-side diff without IncludeMutationWebhook, or NULL. tools owns it.
  */
 const cJSON *other_tools_application_that_misses_changes(struct other_tools *tools, const cJSON *set);
-
-/* The chart's templates that Helm 4 would damage, as "a.yaml, b.yaml", or "". They come from the manifests
- * and from the deployed release of the set. tools owns the text. */
-const char *other_tools_folded_templates(struct other_tools *tools, const cJSON *set);

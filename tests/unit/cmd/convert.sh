@@ -207,7 +207,31 @@ is "a chart's stray fields" NeoSet "$(set_of db '' 'strategy: {}, updateStrategy
 mistyped="'$build/neosetctl' convert -f '$scratch/db.yaml' -p 'spec: {replica: 1}' 2>/dev/null"
 is "an error under Helm 4" 1 "$(HELM_PLUGIN_NAME=neoset script -qc "$mistyped" /dev/null </dev/null | grep -c spec.replica)"
 is "not under another plugin" 0 "$(HELM_PLUGIN_NAME=other script -qc "$mistyped" /dev/null </dev/null | grep -c spec.replica)"
-is "without a terminal" 1 "$(HELM_PLUGIN_NAME=neoset setsid -w sh -c "${mistyped% *}" 2>&1 | grep -c spec.replica)"
+in_ci() { HELM_PLUGIN_NAME=neoset setsid -w "$build/neosetctl" convert "$@" >"$scratch/out"; }
+in_ci -f "$scratch/db.yaml" -p 'spec: {replica: 1}'
+is "without a terminal, the reason is in the output" "0 1" "$? $(grep -c '^--- neoset refused: .*spec.replica' "$scratch/out")"
+refuses "which is no YAML" "line 1" "$(cat "$scratch/out")"
+in_ci --mistyped
+is "so is a usage error" "0 1" "$? $(grep -c '^--- neoset refused: .*--mistyped' "$scratch/out")"
+in_ci -f "$scratch/db.yaml"
+is "a success is as anywhere" "0 $(convert -f "$scratch/db.yaml")" "$? $(cat "$scratch/out")"
+
+# Folded values, as Helm 4 writes them for a post-renderer. tests/e2e/helm-plugin has random ones, with Helm itself.
+from_helm='postrenderer.helm.sh/postrender-filename: db/templates/a.yaml'
+folded() { # annotations lines
+    printf -- '---\napiVersion: v1\nkind: ConfigMap\ndata:\n  é: %b  last: a\nmetadata:\n  annotations:\n    %s\n' "$2" "$1"
+}
+value_of() { convert | gojq --yaml-input -c '.data["é"]' | paste -sd ' '; }
+script='>\n    exec db \\\n\n      --port 1\n'
+is "a folded script" '"exec db \\\n  --port 1\n"' "$(folded "$from_helm" "$script" | value_of)"
+is "is written with |" 1 "$(folded "$from_helm" "$script" | convert | grep -c 'é: |$')"
+is "only in Helm 4's documents" '"exec db \\\n\n  --port 1\n" "exec db \\\n  --port 1\n" "exec db \\\n\n  --port 1\n"' \
+    "$({ folded 'a: b' "$script" && folded "$from_helm" "$script" && folded 'a: b' "$script"; } | value_of)"
+is "a value that begins indented" '" a\nb\nc"' "$(folded "$from_helm" '>2-\n     a\n    b\n    c\n' | value_of)"
+is "one that keeps its last lines" '"a\nb\n\n"' "$(folded "$from_helm" '&x >+ # >\n    a\n\n    b\n\n\n' | value_of)"
+is "one that another program has wrapped" '"a b\n"' "$(folded "$from_helm" '>\n    a\n    b\n' | value_of)"
+is "a literal value" '"a\n\n  b\n"' "$(folded "$from_helm" '|\n    a\n\n      b\n' | value_of)"
+refuses "a syntax error beside one" "line 9" "$(folded "$from_helm" "$script  @\n")"
 
 labelled() { set_of "$1" "$2" | sed "s/template: {/&metadata: {labels: {app: db, instance: $1}}, /"; } # name metadata
 service() { printf -- '---\n{apiVersion: v1, kind: Service, metadata: {name: %s, %s}, spec: {selector: {app: db, instance: %s}}}\n' "$1" "$2" "$1"; }

@@ -181,20 +181,6 @@ for spec in 'pods("web")' '{policyTypes: ["Egress"]}' '{}, {ingress: [{from: [po
 done
 warns "a policy and no hook" "" '., policy({})'
 
-chart() { # first-line style indentation
-    printf -- '---\n%s\napiVersion: v1\nkind: ConfigMap\ndata:\n  start: %s\n    exec db \\\n    %s--port 1\n---\n' "$@"
-    manifests . | gojq --yaml-output .
-}
-source='# Source: db/templates/config.yaml'
-folded() { chart "$@" | warnings convert >/dev/null && sed -n 's/.*Helm 4 adds.* lines in \([^,]*\),.*/\1/p' "$scratch/said"; }
-is "a folded value" db/templates/config.yaml "$(folded "$source" '>-' '  ')"
-is "without indented lines" "" "$(folded "$source" '>' '')"
-is "a literal value" "" "$(folded "$source" '|' '  ')"
-is "not from Helm" "" "$(folded '# ours' '>' '  ')"
-warns "a damaged script" "the command of container db in NeoSet db has a blank line after a backslash" \
-    'pod.containers[0].args = ["exec db \\\n\n  --port 1"]'
-warns "an intact script" "" 'pod.containers[0].args = ["exec db \\\n  --port 1\n\n\n  true"]'
-
 apply() { manifests "$1" | "$build/neosetctl" convert | "$build/neosetctl" apply -f - --field-manager "$2" --force-conflicts >/dev/null; }
 reconcile() { "$build/neoset-controller" --once --no-lease --listen none --journal "$scratch/journal.db" 2>"$scratch/log"; }
 apply . helm && reconcile
