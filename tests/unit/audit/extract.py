@@ -28,8 +28,8 @@ from typing import Any
 
 AUDIT = Path(os.environ.get("NEOSET_BUILD", "build/gcc"), "neoset-audit").resolve()
 SAMPLES = ["journal-v1/journal.db", "audit/gitlabcore-0.3.db", "audit/members.db", "audit/statefulset.db",
-           *(f"journal-0.{n}/controller-?.db" for n in range(2, 13)),
-           *(f"journal-0.{n}/recorder.db" for n in range(9, 13))]
+           *(f"journal-0.{n}/controller-?.db" for n in range(2, 14)),
+           *(f"journal-0.{n}/recorder.db" for n in range(9, 14))]
 NAMESPACES = ["red", "green", "blue"]
 REPEATS = 6
 COVERAGE_STEP = 2**63 - 1  # the body that says until when the last run watched, which is false of the stretched history

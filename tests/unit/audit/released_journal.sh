@@ -88,7 +88,7 @@ correct_outage_end() {
     sed -i -e '/cache-1/s/15:28:01.000000Z",0.000000,/15:28:01.261685Z",0.261685,/' "$scratch/0.10/outages.csv"
 }
 
-for version in 0.{2..12}; do
+for version in 0.{2..13}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     [ "$version" != 0.9 ] || correct_downtime
     [ "$version" != 0.4 ] || correct_lost_node
