@@ -10,6 +10,18 @@ spec:
   selector: {app: mysql}
   ports: [{name: mysql, port: 3306}]
 ---
+# The group's port asks for no password, so only the members may reach it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: mysql}
+spec:
+  podSelector: {matchLabels: {app: mysql}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 33061}]
+      from: [{podSelector: {matchLabels: {app: mysql}}}]
+    - ports: [{port: 3306}] # from anywhere. If you add `from`, admit the members and the hooks' pods too.
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: mysql}
