@@ -1,15 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Prometheus alert rules; see docs/monitoring.md.
+#
+# The labels `cluster` and `namespace` tell controllers apart, so that a healthy one does not hide another's failure.
+# Either label may be absent. No rule matches __name__ with a regular expression, which Google's managed Prometheus rejects.
 groups:
   - name: neoset-controller
     rules:
+      # A controller whose pods are all Pending has no series. It is expected for an hour, because it may have been uninstalled.
       - alert: NeoSetNoLeader
-        expr: absent(neoset_leading == 1)
+        expr: >-
+          group by (cluster, namespace) (
+          neoset_leading or up{job="neoset-metrics"} or last_over_time(neoset_leading{namespace!=""}[1h]))
+          unless on (cluster, namespace) neoset_leading == 1
+          or on () absent(neoset_leading == 1)
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: No neoset controller leads, so new pods of NeoSets do not become Ready.
+          summary: No neoset controller leads{{ with $labels.namespace }} in namespace {{ . }}{{ end }}, so new pods of NeoSets do not become Ready.
           runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller` and read their logs.
       - alert: NeoSetTwoLeaders
         expr: neoset_other_leaders > 0
@@ -27,11 +35,13 @@ groups:
           runbook: Describe its pod, and check its node and journal PVC.
       # A Pending pod has no address, so it is not even a scrape target.
       - alert: NeoSetStandbyMissing
-        expr: count(up{job="neoset-metrics"}) == 1 and max_over_time(count(neoset_leading)[7d:5m]) > 1
+        expr: >-
+          count by (cluster, namespace) (up{job="neoset-metrics"}) == 1
+          and max_over_time(count by (cluster, namespace) (neoset_leading)[7d:5m]) > 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A neoset controller replica is gone, so no standby can take over.
+          summary: A neoset controller replica is gone{{ with $labels.namespace }} from namespace {{ . }}{{ end }}, so no standby can take over.
           runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller`, then describe the one that is Pending.
       # The limit of 2 GiB keeps a large shared disk from alerting early.
       - alert: NeoSetJournalDiskLow
@@ -73,8 +83,8 @@ groups:
           runbook: Report the bug with the controller's log. To try again, change the object's spec or an annotation.
       - alert: NeoSetAPIErrors
         expr: >-
-          sum by (instance) (rate(neoset_api_errors_total[5m]))
-          / sum by (instance) (rate(neoset_api_request_duration_seconds_count[5m])) > 0.2
+          sum by (cluster, instance) (rate(neoset_api_errors_total[5m]))
+          / sum by (cluster, instance) (rate(neoset_api_request_duration_seconds_count[5m])) > 0.2
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -93,21 +103,22 @@ groups:
       # Only the leader reports an object. These were reported lately by a replica that has since lost or gained the lead.
       - record: neoset:objects_in_failover
         expr: >-
-          group by (namespace, name) (
-          last_over_time({__name__=~"neoset_(set|release)_stalled|neoset_statefulset_volume_state"}[3m])
-          unless on (instance) (neoset_leading == 1 unless changes(neoset_epoch[3m]) > 0))
+          group by (cluster, namespace, name) (
+          (last_over_time(neoset_set_stalled[3m]) or last_over_time(neoset_release_stalled[3m])
+          or last_over_time(neoset_statefulset_volume_state[3m]))
+          unless on (cluster, instance) (neoset_leading == 1 unless changes(neoset_epoch[3m]) > 0))
       # Each alert ends with its series of this rule, so that it does not start anew. A pending alert lasts until the new leader
       # reports the object. A firing alert lasts through the failover, while the new leader confirms the cause.
       - record: neoset:alerts_in_failover
         expr: >-
-          group by (alertname, namespace, name, kind, component, cronjob) (
-          ALERTS{alertstate="firing"} or ALERTS unless on (namespace, name)
-          {__name__=~"neoset_(set|release)_stalled|neoset_statefulset_volume_state"})
-          and on (namespace, name) neoset:objects_in_failover
+          group by (alertname, cluster, namespace, name, kind, component, cronjob) (
+          ALERTS{alertstate="firing"} or ALERTS unless on (cluster, namespace, name)
+          (neoset_set_stalled or neoset_release_stalled or neoset_statefulset_volume_state))
+          and on (cluster, namespace, name) neoset:objects_in_failover
       - alert: NeoSetDown
         expr: >-
-          max by (namespace, name) (neoset_set_replicas_ready) == 0
-          and max by (namespace, name) (neoset_set_replicas_desired) > 0
+          max by (cluster, namespace, name) (neoset_set_replicas_ready) == 0
+          and max by (cluster, namespace, name) (neoset_set_replicas_desired) > 0
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetDown"}
         for: 5m
         labels: {severity: critical}
@@ -116,7 +127,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
       - alert: NeoSetMajorityDown
         expr: >-
-          max by (namespace, name) (neoset_set_majority_lost) == 1
+          max by (cluster, namespace, name) (neoset_set_majority_lost) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetMajorityDown"}
         for: 2m
         labels: {severity: critical}
@@ -125,7 +136,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
       - alert: NeoSetNoPrimary
         expr: >-
-          max by (namespace, name) (neoset_set_primary_missing) == 1
+          max by (cluster, namespace, name) (neoset_set_primary_missing) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetNoPrimary"}
         for: 1m
         labels: {severity: critical}
@@ -134,7 +145,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
       - alert: NeoSetTooManyPrimaries
         expr: >-
-          max by (namespace, name) (neoset_set_excess_primaries) > 0
+          max by (cluster, namespace, name) (neoset_set_excess_primaries) > 0
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetTooManyPrimaries"}
         for: 1m
         labels: {severity: critical}
@@ -143,7 +154,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
       - alert: NeoSetStalled
         expr: >-
-          max by (namespace, name) (neoset_set_stalled) == 1
+          max by (cluster, namespace, name) (neoset_set_stalled) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetStalled"}
         for: 5m
         labels: {severity: warning}
@@ -152,8 +163,8 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, which names the cause and the next command.
       - alert: NeoSetReplicasNotReady
         expr: >-
-          max by (namespace, name) (neoset_set_replicas_desired - neoset_set_replicas_ready) > 0
-          unless max by (namespace, name) (changes(neoset_set_replicas_updated[10m])) > 0
+          max by (cluster, namespace, name) (neoset_set_replicas_desired - neoset_set_replicas_ready) > 0
+          unless max by (cluster, namespace, name) (changes(neoset_set_replicas_updated[10m])) > 0
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetReplicasNotReady"}
         for: 15m
         labels: {severity: warning}
@@ -162,8 +173,8 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
       - alert: NeoSetRolloutSlow
         expr: >-
-          max by (namespace, name) (neoset_set_rollout_age_seconds * neoset_set_progressing) > 3600
-          unless max by (namespace, name) (neoset_set_awaiting_turn) == 1
+          max by (cluster, namespace, name) (neoset_set_rollout_age_seconds * neoset_set_progressing) > 3600
+          unless max by (cluster, namespace, name) (neoset_set_awaiting_turn) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetRolloutSlow"}
         for: 15m
         labels: {severity: warning}
@@ -172,7 +183,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}` to see what it waits for.
       - alert: NeoSetVolumesNotExpanded
         expr: >-
-          max by (namespace, name) (neoset_set_volume_state{state!~"AsLargeAsDeclared|Unverified|ShrinkRefused"})
+          max by (cluster, namespace, name) (neoset_set_volume_state{state!~"AsLargeAsDeclared|Unverified|ShrinkRefused"})
           or ignoring (alertname) neoset:alerts_in_failover{alertname="NeoSetVolumesNotExpanded"}
         for: 30m
         labels: {severity: warning}
@@ -181,7 +192,7 @@ groups:
           runbook: Run `kubectl -n {{ $labels.namespace }} describe neoset {{ $labels.name }}`, then describe the PVC that it names.
       - alert: StatefulSetVolumesNotExpanded
         expr: >-
-          max by (namespace, name) (neoset_statefulset_volume_state{state!="AsLargeAsDeclared"})
+          max by (cluster, namespace, name) (neoset_statefulset_volume_state{state!="AsLargeAsDeclared"})
           or ignoring (alertname) neoset:alerts_in_failover{alertname="StatefulSetVolumesNotExpanded"}
         for: 30m
         labels: {severity: warning}
@@ -190,7 +201,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why statefulset/{{ $labels.name }}`, then describe the PVC that it names.
       - alert: GitLabCoreStalled
         expr: >-
-          max by (namespace, name) (neoset_release_stalled) == 1
+          max by (cluster, namespace, name) (neoset_release_stalled) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreStalled"}
         for: 5m
         labels: {severity: warning}
@@ -199,7 +210,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` and follow its advice.
       - alert: GitLabCoreComponentDown
         expr: >-
-          max by (namespace, name, kind, component) (neoset_release_component_down) == 1
+          max by (cluster, namespace, name, kind, component) (neoset_release_component_down) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreComponentDown"}
         for: 1m
         labels: {severity: warning}
@@ -208,7 +219,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` to see the cause.
       - alert: GitLabCoreCronJobFailed
         expr: >-
-          max by (namespace, name, cronjob) (neoset_release_cronjob_failed) == 1
+          max by (cluster, namespace, name, cronjob) (neoset_release_cronjob_failed) == 1
           or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreCronJobFailed"}
         for: 5m
         labels: {severity: warning}
@@ -217,8 +228,8 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` for the last success and how to retry.
       - alert: GitLabCoreReplicasNotReady
         expr: >-
-          max by (namespace, name) (neoset_release_replicas_desired - neoset_release_replicas_ready) > 0
-          unless max by (namespace, name) (changes(neoset_release_replicas_updated[10m])) > 0
+          max by (cluster, namespace, name) (neoset_release_replicas_desired - neoset_release_replicas_ready) > 0
+          unless max by (cluster, namespace, name) (changes(neoset_release_replicas_updated[10m])) > 0
           or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreReplicasNotReady"}
         for: 15m
         labels: {severity: warning}
@@ -227,7 +238,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}`, then describe the pods.
       - alert: GitLabCoreRolloutSlow
         expr: >-
-          max by (namespace, name) (neoset_release_rollout_age_seconds * neoset_release_progressing) > 14400
+          max by (cluster, namespace, name) (neoset_release_rollout_age_seconds * neoset_release_progressing) > 14400
           or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreRolloutSlow"}
         for: 15m
         labels: {severity: warning}
@@ -236,7 +247,7 @@ groups:
           runbook: Run `neosetctl -n {{ $labels.namespace }} why gitlabcore/{{ $labels.name }}` to see what it waits for.
       - alert: GitLabCoreVolumesNotExpanded
         expr: >-
-          max by (namespace, name) (neoset_release_volume_state{state!="Idle"})
+          max by (cluster, namespace, name) (neoset_release_volume_state{state!="Idle"})
           or ignoring (alertname) neoset:alerts_in_failover{alertname="GitLabCoreVolumesNotExpanded"}
         for: 30m
         labels: {severity: warning}

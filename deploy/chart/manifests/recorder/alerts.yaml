@@ -4,12 +4,16 @@
 groups:
   - name: neoset-recorder
     rules:
+      # Each recorder is judged by itself, as NeoSetNoLeader in ../alerts.yaml judges a controller.
       - alert: NeoSetNotRecording
-        expr: absent(neoset_recording{job="neoset-recorder"} == 1 and neoset_journal_well == 1)
+        expr: >-
+          group by (cluster, namespace) (up{job="neoset-recorder"} or last_over_time(up{job="neoset-recorder",namespace!=""}[1h]))
+          unless on (cluster, namespace) (neoset_recording{job="neoset-recorder"} == 1 and neoset_journal_well == 1)
+          or on () absent(neoset_recording{job="neoset-recorder"} == 1 and neoset_journal_well == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: No neoset recorder writes to its journal, so the history of StatefulSets has a gap.
+          summary: No neoset recorder{{ with $labels.namespace }} in namespace {{ . }}{{ end }} writes to its journal, so the history of StatefulSets has a gap.
           runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller,app.kubernetes.io/component=recorder` and read their logs.
       - alert: NeoSetRecorderDown
         expr: up{job="neoset-recorder"} == 0
