@@ -52,7 +52,7 @@ static int64_t count_lines(const char *name)
  * much; "quota-full": every byte is. "lost-NAME": a claim's patch is not done. "born": with the first patch a
  * small claim appears. "flapping": the set's version rises behind every fourth request; "changes": its
  * generation with each look; "pod-starts": so does its count of Ready pods.
- * "no-annotations": a policy rejects annotations on PVCs.
+ * "no-annotations": a policy rejects annotations on PVCs; "size-policy": one rejects 2Gi.
  * "no-namespace": there is none; "blind": whether there is one may not be asked.
  * "finalizer": another tool's takes the place of `orphan`. "foreground": `foregroundDeletion` is added.
  * "collector-off": what is deleted stays for a million looks. "not-orphan": a delete that would kill the
@@ -305,6 +305,8 @@ static int check_patch(const cJSON *claim, const cJSON *body, const char *name)
                       "provisions the pvc must support resize");
     struct quantity limit = {0};
     ENSURE(quantity_parse("2Gi", 3, &limit, NULL) == 0);
+    if (is_faulty("size-policy") && quantity_compare(&new, &limit) >= 0)
+        return refuse("Forbidden", "ValidatingAdmissionPolicy 'cap' with binding 'cap' denied request: no");
     if (is_faulty("quota-full") || (is_faulty("quota") && quantity_compare(&new, &limit) >= 0))
         return refuse("Forbidden", "exceeded quota: q");
     return 0;

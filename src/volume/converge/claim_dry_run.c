@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/claim_dry_run.h"
 
+#include "kube/response.h"
+
 static enum claim_check_verdict judge_refusal(const struct kube_answer *answer)
 {
     switch (answer->http) {
     case 403:
-        return CLAIM_CHECK_REFUSED;
+        return kube_is_admission_denial(answer->message) ? CLAIM_CHECK_DENIED : CLAIM_CHECK_REFUSED;
     case 404:
     case 409:
         return CLAIM_CHECK_CONFLICT;
@@ -44,6 +46,8 @@ const char *claim_check_text(enum claim_check_verdict verdict)
         return "the PVC can be expanded";
     case CLAIM_CHECK_REFUSED:
         return "the API server rejected the patch";
+    case CLAIM_CHECK_DENIED:
+        return "an admission rule rejects it";
     case CLAIM_CHECK_CONFLICT:
         return "the PVC was modified concurrently";
     case CLAIM_CHECK_LATER:

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Interprets the server-side dry run of a PVC expansion (README.md, Converge 3). A 403 has no causes, so two
- * more dry runs find the reason: one with the current size, and one with a byte more. No I/O. */
+ * Interprets the server-side dry run of a PVC expansion (README.md, Converge 3). A 403 has no causes. Unless
+ * it names a policy or webhook, two more dry runs find the reason: one with the current size, and one with a
+ * byte more. No I/O. */
 #pragma once
 
 #include "kube/client.h"
@@ -9,6 +10,7 @@
 enum claim_check_verdict {
     CLAIM_CHECK_PASSED,
     CLAIM_CHECK_REFUSED,    /* 403: call claim_check_why() */
+    CLAIM_CHECK_DENIED,     /* 403 from an admission policy or webhook, which the response names */
     CLAIM_CHECK_CONFLICT,   /* the PVC changed or is gone: read it and decide again */
     CLAIM_CHECK_LATER,      /* the API server is temporarily unavailable */
     CLAIM_CHECK_NOT_BOUND,  /* only a bound PVC can be expanded */

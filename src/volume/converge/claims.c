@@ -3,6 +3,7 @@
  * The PVCs of a resize: dry-runs each expansion, and patches the PVCs. */
 #include "volume/converge/internal.h"
 
+#include "kube/response.h"
 #include "volume/converge/claim_dry_run.h"
 #include "volume/survey.h"
 
@@ -216,13 +217,15 @@ void claim_rejected(struct converge *converge, const struct converge_outcome *ou
     }
     const struct volume_item *claim = claim_now(converge);
     CLEANUP_FREE char *unchanged = unchanged_text(converge);
+    const char *causes = kube_is_admission_denial(words)
+                             ? ""
+                             : "The PVCs together may exceed a ResourceQuota, or the StorageClass may no "
+                               "longer allow expansion. ";
     converge_end(converge, ERROR_FAILED,
-                 xasprintf("%sPVC %s cannot be expanded from %s to %s although its dry run "
-                           "passed: %s. The PVCs together may exceed a ResourceQuota, or the StorageClass "
-                           "may no longer allow expansion. PVCs already patched keep their new request. "
-                           "%sFix the cause%s",
+                 xasprintf("%sPVC %s cannot be expanded from %s to %s although its dry run passed: %s. "
+                           "%sPVCs already patched keep their new request. %sFix the cause%s",
                            converge->subject, claim->name, claim->from ? claim->from : "none", claim->to,
-                           words, unchanged, converge_rerun_text(converge)));
+                           words, causes, unchanged, converge_rerun_text(converge)));
 }
 
 struct step_request *expand_step(const struct converge *converge)

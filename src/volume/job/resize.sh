@@ -121,6 +121,7 @@ patch_claim() { # name body [more arguments]
     ask patch persistentvolumeclaim "$claim" --type=merge -p "$body" --field-manager=sts-volume-resize -o name "$@" >/dev/null 2>"$work/error"
 }
 why() { tr '\n' ' ' <"$work/error"; }
+is_denied() { grep -qE 'denied (the )?request' "$work/error"; } # by an admission policy or webhook
 
 # Checks with server-side dry runs that a PVC can be expanded. Returns 2 if its StorageClass forbids that, and 1 for any
 # other cause. A 403 has several causes, so two more dry runs tell them apart. A patch to the current size tests the RBAC
@@ -129,7 +130,9 @@ why() { tr '\n' ' ' <"$work/error"; }
 probe_claim() { # name from to patch-to-current-size patch-to-target patch-to-one-byte-more
     patch_claim "$1" "$5" --dry-run=server && return 0
     said=$(why)
-    if ! patch_claim "$1" "$4" --dry-run=server; then
+    if is_denied; then
+        complain "PVC $1 cannot request $3, because an admission rule rejects it: $said"
+    elif ! patch_claim "$1" "$4" --dry-run=server; then
         complain "PVC $1 cannot be patched: $(why)"
     elif patch_claim "$1" "$6" --dry-run=server; then
         complain "PVC $1 cannot request $3 (check ResourceQuotas and LimitRanges): $said"
@@ -185,7 +188,7 @@ protect_orphans() { # resource
         while IFS=$tab read -r name patch; do
             if ask patch "$1" "$name" --type=merge -p "$patch" --field-manager=sts-volume-resize -o name >/dev/null 2>"$work/error"; then
                 say "$1/$name: annotated against pruning"
-            elif grep -qE 'Forbidden|denied (the )?request' "$work/error"; then
+            elif is_denied || grep -q Forbidden "$work/error"; then
                 say "$1/$name: not annotated: $(why)"
                 continue
             else

@@ -240,6 +240,8 @@ run_scenes() {
     local all=.
     scene quota "$all"; FAKE_FAULTS=quota run_script "$shell"
     expect "a quota without room is tried again" 1 "cannot request 2Gi (check ResourceQuotas" ""
+    scene size-policy "$all"; FAKE_FAULTS=size-policy run_script "$shell"
+    expect "a policy is no quota" 1 "cannot request 2Gi, because an admission rule rejects it" ""
     scene quota-full "$all"; FAKE_FAULTS=quota-full run_script "$shell"
     expect "a quota used up to the byte is no class" 1 "cannot be expanded to 2Gi" ""
     scene fraction '.claims[0].spec.resources.requests.storage = "1181116006400m"'; run_script "$shell"

@@ -8,6 +8,32 @@
 
 /* --- claims --------------------------------------------------------------------------------------------- */
 
+static void an_admission_rule_that_rejects_a_size_is_named(void **state)
+{
+    static const struct {
+        const char *message, *named;
+    } table[] = {
+        {"ValidatingAdmissionPolicy 'cap' with binding 'b' denied request: too large",
+         "denied by ValidatingAdmissionPolicy cap"},
+        {"admission webhook \\\"cap.example\\\" denied the request: too large",
+         "denied by admission webhook cap.example"},
+    };
+    struct scene *scene = *state;
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        begin_desired(scene);
+        look(scene);
+        prove(scene);
+        expect(scene, CONVERGE_CHECK_CLAIM);
+        CLEANUP_FREE char *status =
+            xasprintf("{\"kind\":\"Status\",\"reason\":\"Forbidden\",\"code\":403,\"message\":\"%s\"}",
+                      table[i].message);
+        answer(scene, 403, status);
+        expect_end(scene, ERROR_FAILED, "from 1Gi to 2Gi: an admission rule rejects it: 403");
+        expect_phrase(scene, table[i].named);
+        converge_free(STEAL(scene->converge));
+    }
+}
+
 static void a_claim_that_may_not_grow_is_asked_why(void **state)
 {
     static const struct {
@@ -559,6 +585,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         RULE(a_pvc_that_is_surveyed_twice_counts_once),
+        RULE(an_admission_rule_that_rejects_a_size_is_named),
         RULE(a_claim_that_may_not_grow_is_asked_why),
         RULE(of_a_claim_only_the_request_is_written),
         RULE(a_file_system_that_is_to_be_resized_holds_up_nothing),
