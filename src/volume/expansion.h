@@ -67,6 +67,8 @@ bool growth_holds_others(enum growth growth);
  * PVC's conditions, else from its newest VolumeResizeFailed Event of the last few minutes. events may be
  * NULL. The caller frees the text. */
 char *growth_said(const cJSON *claim, const cJSON *events, int64_t now_us);
+/* The Event's message if it is a VolumeResizeFailed of the PVC with this uid, or NULL. Borrowed. */
+const char *growth_failure_of(const cJSON *event, const char *uid);
 /* The message of the PVC's newest VolumeResizeFailed Event, unless that is older than since_us; or NULL.
  * Borrowed. */
 const char *growth_newest_failure(const cJSON *events, const char *uid, int64_t since_us);

@@ -294,15 +294,16 @@ static void a_growth_that_failed_is_led_back(void **state)
     assert_history(stage);
 }
 
-/* Nothing but an Event of the claim says that the pool is full: while it is waited for, and in the end. */
+/* Nothing but an Event of the claim says that the pool is full. test_converge_writes.c has the end of the
+ * wait. */
 static void a_full_pool_stops_the_resize_at_its_first_pvc(void **state)
 {
     struct stage *stage = *state;
     wait_for_old_pods();
     stage_write(stage, "PATCH", CLASSES "/std",
                 "{'metadata':{'annotations':{'kubesim.neo.io/resizer':'pool-full'}}}");
-    expect_resize(stage, "converge", IN_TIME, 1, "PVC data-db-0: 1Gi -> 2Gi", "data-db-0 stays stuck");
-    expect_resize(stage, "converge", IN_TIME, 1, "", "ResourceExhausted desc = pool is full");
+    expect_resize(stage, "converge", " --timeout 10s", 1, "PVC data-db-0: 1Gi -> 2Gi",
+                  "ResourceExhausted desc = pool is full");
     CLEANUP_JSON cJSON *second = stage_get(stage, CLAIMS "/data-db-1");
     assert_string_equal(json_path_str(second, "spec", "resources", "requests", "storage", NULL), "1Gi");
 }

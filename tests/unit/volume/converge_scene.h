@@ -20,6 +20,7 @@
 #include <cmocka.h>
 
 #define NOW_US (1700000000LL * US_PER_S)
+#define FIRST_BOOT_US (1000 * US_PER_S)
 #define OLD "2023-11-14T22:10:00Z"
 #define YOUNG "2023-11-14T22:13:18Z" /* two seconds before */
 
@@ -161,7 +162,7 @@ static inline int setup(void **state)
     scene->claims = json_new_array();
     scene->sets = parse("[{'metadata':{'name':'db','namespace':'prod'}}]");
     scene->classes = parse("[{'metadata':{'name':'std'},'allowVolumeExpansion':true}]");
-    scene->boot_us = 1000 * US_PER_S;
+    scene->boot_us = FIRST_BOOT_US;
     add_pod(scene, "db-0", "{}");
     add_pod(scene, "db-1", "{}");
     add_claim(scene, "data-db-0", "{}");
@@ -223,7 +224,8 @@ static inline void look(struct scene *scene)
                                              .namespace_uid = scene->namespace_uid,
                                              .wall_us = NOW_US + scene->wall_off_us,
                                              .boot_us = scene->boot_us,
-                                             .pods_boot_us = scene->boot_us};
+                                             .pods_boot_us = scene->boot_us,
+                                             .events_us = NOW_US + scene->boot_us - FIRST_BOOT_US};
     converge_take_snapshot(scene->converge, &scene->look);
     next(scene);
 }

@@ -554,11 +554,14 @@ TABLE(a_named_pvc_is_expanded_alone)
     PVC(0, REQUESTS(request) BY_US                                                                           \
         "status: {allocatedResources: {storage: " size "}, "                                                 \
         "allocatedResourceStatuses: {storage: ControllerResizeInProgress}, conditions: [{type: Resizing, "   \
-        "status: 'True', lastTransitionTime: '" YOUNG "'}]}")
-#define FAILED_WITH(code, time)                                                                              \
-    "events: [{reason: VolumeResizeFailed, involvedObject: {uid: c-data-db-0}, lastTimestamp: '" time "', "  \
-    "message: 'rpc error: code = " code " desc = no'}],"
-#define FULL_POOL(request, size) AT_DRIVER(request, size) FAILED_WITH("ResourceExhausted", YOUNG)
+        "status: 'True', lastTransitionTime: '" OLD "'}]}")
+#define FAILURE(code, first, last)                                                                           \
+    "{reason: VolumeResizeFailed, involvedObject: {uid: c-data-db-0}, firstTimestamp: '" first "', "         \
+    "lastTimestamp: '" last "', message: 'rpc error: code = " code " desc = no'},"
+#define EVENTS(failures) "events: [" failures "],"
+#define FAILED_WITH(code, time) EVENTS(FAILURE(code, time, time))
+#define FULL_POOL(request, size) AT_DRIVER(request, size) EVENTS(FAILURE("ResourceExhausted", OLD, YOUNG))
+#define THROTTLED(request, size) AT_DRIVER(request, size) FAILED_WITH("ResourceExhausted", YOUNG)
 /* The resizer has just retried, and that failure has no Event yet. */
 #define AFTER_RETRY(request, size, requested, failed)                                                        \
     PVC(0, REQUESTS(                                                                                         \
@@ -589,7 +592,7 @@ TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
         {"the wait for the file systems", SET(TEMPLATE("2Gi")) FULL_POOL("2Gi", "2Gi") PVC(1, HAS("2Gi")),
          FILE_SYSTEM, HOLDS_OTHERS},
         {"before Kubernetes 1.32",
-         PVC(0, WITH_CONDITION("2Gi", "Resizing")) FAILED_WITH("ResourceExhausted", YOUNG), HOLDS_OTHERS},
+         PVC(0, WITH_CONDITION("2Gi", "Resizing")) FAILED_WITH("ResourceExhausted", OLD), HOLDS_OTHERS},
         {"a named PVC", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), NAMED("data-db-1=2Gi"),
          .actions = EXPAND_PVC(1)},
         {"a timeout", NO_MANIFEST AT_DRIVER("2Gi", "2Gi") FAILED_WITH("DeadlineExceeded", YOUNG),
@@ -597,13 +600,48 @@ TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
         {"Events cannot be listed", NO_MANIFEST AT_DRIVER("2Gi", "2Gi"), ONLY("data=2Gi"),
          .actions = "wait 30s; " EXPAND_PVC(1)},
         {"an earlier expansion's Event",
-         NO_MANIFEST AT_DRIVER("2Gi", "2Gi") FAILED_WITH("ResourceExhausted", OLD), ONLY("data=2Gi"),
-         .actions = "wait 30s; " EXPAND_PVC(1)},
+         NO_MANIFEST AT_DRIVER("2Gi", "2Gi") FAILED_WITH("ResourceExhausted", "2023-11-14T22:00:00Z"),
+         ONLY("data=2Gi"), .actions = "wait 30s; " EXPAND_PVC(1)},
     };
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
 #define STAYS_STUCK FAILS("*data-db-0 stays stuck until its storage pool has room for 2Ti*")
+
+/* The first failure was two seconds ago. */
+TABLE(a_pool_counts_as_full_only_after_a_minute)
+{
+    static const struct resize_row rows[] = {
+        {"the retry succeeds", NO_MANIFEST THROTTLED("2Gi", "2Gi"), ONLY("data=2Gi"), .after = "wait 45s",
+         .then = PVC(0, HAS("2Gi")), .actions = "wait 45s; " EXPAND_PVC(1)},
+        {"resize converge", THROTTLED("2Gi", "2Gi"), .after = "wait 45s", .then = PVC(0, HAS("2Gi")),
+         .actions = "wait 45s; " EXPAND_ONE(1) RECREATE},
+        {"a GitLabCore", THROTTLED("2Gi", "2Gi"), CONTROLLER, .after = "wait 45s", .then = PVC(0, HAS("2Gi")),
+         .actions = "wait 45s; " EXPAND_ONE(1) RECREATE},
+        {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) THROTTLED("2Gi", "2Gi"), MODE(DECLARED),
+         CONTROLLER, .says = "0 of 2 PVCs*data-db-0: the storage driver reported an error and will retry"},
+        {"the wait for the file systems", SET(TEMPLATE("2Gi")) THROTTLED("2Gi", "2Gi") PVC(1, HAS("2Gi")),
+         FILE_SYSTEM, .after = "wait 45s", .then = PVC(0, HAS("2Gi")), .actions = "wait 45s; "},
+        {"a plan does not wait", THROTTLED("2Gi", "2Gi"), MODE(PLAN), .actions = "check; try data-db-1; "},
+        {"the error lasts", NO_MANIFEST THROTTLED("2Gi", "2Gi"), ONLY("data=2Gi"), .actions = "wait 58s; ",
+         HOLDS_OTHERS},
+        {"an Event for each failure",
+         NO_MANIFEST AT_DRIVER("2Gi", "2Gi")
+             EVENTS(FAILURE("ResourceExhausted", YOUNG, YOUNG) FAILURE("ResourceExhausted", OLD, OLD)),
+         ONLY("data=2Gi"), HOLDS_OTHERS},
+        {"another error came in between",
+         NO_MANIFEST AT_DRIVER("2Gi", "2Gi") EVENTS(FAILURE("ResourceExhausted", OLD, YOUNG) FAILURE(
+             "DeadlineExceeded", OLD, "2023-11-14T22:13:00Z")),
+         ONLY("data=2Gi"), .actions = "wait 40s; ", HOLDS_OTHERS},
+        {"the Event began in an earlier expansion",
+         NO_MANIFEST FULL_POOL("2Gi", "2Gi") PVC(
+             0, "status: {conditions: [{type: Resizing, status: 'True', lastTransitionTime: '" YOUNG "'}]}"),
+         ONLY("data=2Gi"), .actions = "wait 58s; ", HOLDS_OTHERS},
+        {"a corrected size does not wait for the verdict", NO_MANIFEST THROTTLED("2Gi", "2Ti"),
+         ONLY("data=2Gi"), .actions = EXPAND_PVC(1) "wait 58s; ", STAYS_STUCK},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
 
 TABLE(the_corrected_size_reaches_the_others)
 {
@@ -829,6 +867,7 @@ int main(void)
         cmocka_unit_test(each_pvc_of_an_expansion_stands_on_its_own),
         cmocka_unit_test(a_named_pvc_is_expanded_alone),
         cmocka_unit_test(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc),
+        cmocka_unit_test(a_pool_counts_as_full_only_after_a_minute),
         cmocka_unit_test(the_corrected_size_reaches_the_others),
         RULE(an_infeasible_resize_expand_is_not_resumed),
         cmocka_unit_test(a_provisioner_that_never_expands_is_named),
