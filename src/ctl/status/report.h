@@ -5,6 +5,7 @@
 #pragma once
 
 #include "audit/audit.h"
+#include "ctl/status/full_disk.h"
 #include "kube/resource.h"
 #include "neoset/client/view.h"
 
@@ -71,6 +72,9 @@ struct findings {
 void findings_add(struct findings *findings, const char *source, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void findings_done(struct findings *findings);
+/* Adds a full disk to *cause and the findings, if there is one. Its remedy replaces *next. disk may be NULL.
+ */
+void ctl_take_full_disk(const struct full_disk *disk, struct findings *findings, char **cause, char **next);
 /* Determines from the journals whether a controller is active, and sets findings->journals. Adds a finding
  * where the Lease disagrees. */
 int ctl_find_controller(struct audit *audit, const struct set_view *set, struct findings *findings,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "ctl/server.h"
+#include "ctl/status/full_disk.h"
 #include "ctl/status/leader.h"
 #include "neoset/client/view.h"
 
@@ -18,6 +19,7 @@ struct ctl_picture {
     cJSON *differing_claims;
     cJSON *hook_output;
     cJSON *prefetch_pods;
+    struct full_disk full_disk;
     int64_t at_us; /* wall clock */
 };
 
@@ -28,6 +30,8 @@ int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_pic
 void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *picture);
 /* Sets set.hook_output. For a log that cannot be read, it says why. */
 void ctl_picture_read_hook_output(struct ctl_server *server, struct ctl_picture *picture);
+/* Sets set.full_disk. */
+void ctl_picture_read_full_disk(struct ctl_server *server, struct ctl_picture *picture);
 /* Sets set.prefetch_pods during a rollout. */
 void ctl_picture_read_prefetch_pods(struct ctl_server *server, struct ctl_picture *picture);
 /* The first difference between the current and update revisions that recreates pods, such as

@@ -8,6 +8,8 @@
 #include "neoset/model/rules/turn.h"
 #include "neoset/model/rules/undo_advice.h"
 
+struct full_disk;
+
 struct set_view {
     const cJSON *object;
     const char *namespace;
@@ -57,16 +59,17 @@ struct set_view {
 
     /* Set by the caller if it knows them; see ctl/status/leader.h. */
     bool is_led;
-    const char *away, *away_next;  /* why no controller leads, and what to run; or NULL */
-    const char *away_journal;      /* the journal ID of the last leader, or NULL */
-    const char *leader_conflict;   /* a warning that several controllers lead, or NULL */
-    int64_t seen_us;               /* when the last leader renewed its Lease, or 0 */
-    const char *recreates;         /* why pods are recreated instead of patched, or NULL */
-    const cJSON *revisions;        /* the ControllerRevisions of its namespace, or NULL */
-    const cJSON *prefetch_pods;    /* an array, or NULL */
-    const cJSON *hook_output;      /* {hook pod: [its last lines], or an error}, or NULL */
-    const cJSON *denials;          /* an array: what the policies that the status names say; or NULL */
-    const cJSON *differing_claims; /* see replacement_differences(); or NULL */
+    const char *away, *away_next;      /* why no controller leads, and what to run; or NULL */
+    const char *away_journal;          /* the journal ID of the last leader, or NULL */
+    const char *leader_conflict;       /* a warning that several controllers lead, or NULL */
+    int64_t seen_us;                   /* when the last leader renewed its Lease, or 0 */
+    const char *recreates;             /* why pods are recreated instead of patched, or NULL */
+    const cJSON *revisions;            /* the ControllerRevisions of its namespace, or NULL */
+    const cJSON *prefetch_pods;        /* an array, or NULL */
+    const struct full_disk *full_disk; /* for `why`, or NULL */
+    const cJSON *hook_output;          /* {hook pod: [its last lines], or an error}, or NULL */
+    const cJSON *denials;              /* an array: what the policies that the status names say; or NULL */
+    const cJSON *differing_claims;     /* see replacement_differences(); or NULL */
 };
 void set_view_make(const cJSON *object, struct set_view *ret);
 /* The controller has seen the newest spec. */

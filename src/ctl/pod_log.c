@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ctl/hook_log.h"
+#include "ctl/pod_log.h"
 
 #include "base/time_text.h"
 #include "kube/object.h"
@@ -8,12 +8,12 @@
 /* The API server gets a log from the kubelet, and an unresponsive kubelet may be the very problem that `why`
  * has to report. So it waits only briefly for the log. */
 #define TAIL_TIMEOUT_US (5 * US_PER_S)
-enum { LINE_BYTES_MAX = 4096 };
+enum { LINE_BYTES_MAX = 4096, HOOK_LINES = 10 };
 
 struct reading {
     struct ctl_server *server;
     const struct ctl_session *session; /* NULL: only the tail */
-    hook_log_line *each;
+    pod_log_line *each;
     void *context;
     struct kube_call *call;
     struct buf line;
@@ -49,17 +49,20 @@ static void on_done(void *context, const struct kube_answer *answer)
     env_stop(reading->server->env);
 }
 
-static int read_log(struct reading reading, const cJSON *pod, struct error **err)
+static int read_log(struct reading reading, const cJSON *pod, const struct pod_log_part *part,
+                    struct error **err)
 {
     struct ctl_server *server = reading.server;
     CLEANUP_FREE char *path = kube_path(KUBE_POD, server->namespace, kube_object_name(pod), "log");
-    const char *container = json_str(hook_object_status(pod), "name");
-    if (container)
-        kube_path_add_query(&path, "container", container);
+    if (part->container)
+        kube_path_add_query(&path, "container", part->container);
+    if (part->is_previous)
+        kube_path_add_query(&path, "previous", "true");
     if (reading.session) {
         kube_path_add_query(&path, "follow", "true");
     } else {
-        kube_path_add_query(&path, "tailLines", "10");
+        CLEANUP_FREE char *lines = xasprintf("%d", part->lines);
+        kube_path_add_query(&path, "tailLines", lines);
         kube_path_add_query(&path, "limitBytes", "65536");
     }
     reading.line = (struct buf)BUF_INIT(SIZE_MAX);
@@ -75,16 +78,29 @@ static int read_log(struct reading reading, const cJSON *pod, struct error **err
     return problem ? error_set(err, ERROR_FAILED, "the log cannot be read: %s", problem) : 0;
 }
 
-int hook_log_tail(struct ctl_server *server, const cJSON *pod, hook_log_line *each, void *context,
-                  struct error **err)
+int pod_log_tail(struct ctl_server *server, const cJSON *pod, const struct pod_log_part *part,
+                 pod_log_line *each, void *context, struct error **err)
 {
-    return read_log((struct reading){.server = server, .each = each, .context = context}, pod, err);
+    return read_log((struct reading){.server = server, .each = each, .context = context}, pod, part, err);
 }
 
-int hook_log_follow(const struct ctl_session *session, const cJSON *pod, hook_log_line *each, void *context,
+static struct pod_log_part hook_part(const cJSON *pod)
+{
+    return (struct pod_log_part){.container = json_str(hook_object_status(pod), "name"), .lines = HOOK_LINES};
+}
+
+int hook_log_tail(struct ctl_server *server, const cJSON *pod, pod_log_line *each, void *context,
+                  struct error **err)
+{
+    const struct pod_log_part part = hook_part(pod);
+    return pod_log_tail(server, pod, &part, each, context, err);
+}
+
+int hook_log_follow(const struct ctl_session *session, const cJSON *pod, pod_log_line *each, void *context,
                     struct error **err)
 {
+    const struct pod_log_part part = hook_part(pod);
     return read_log(
         (struct reading){.server = session->server, .session = session, .each = each, .context = context},
-        pod, err);
+        pod, &part, err);
 }

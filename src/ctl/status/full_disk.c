@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/status/full_disk.h"
+
+#include "base/time_text.h"
+#include "ctl/pod_log.h"
+#include "kube/container_status.h"
+#include "kube/object.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/cache/object_read.h"
+#include "volume/decide/decide.h"
+#include "volume/provisioner.h"
+#include "volume/survey.h"
+
+#define NO_SPACE "No space left on device"
+#define JUST_STARTED_US (120 * US_PER_S)
+/* A database may print a stack trace after the error. Each log can take seconds if its node is down. */
+enum { LOG_LINES = 100, LOGS_MAX = 4, CONTAINERS_MAX = 8 };
+
+struct search {
+    struct ctl_server *server;
+    const cJSON *set;
+    int logs, containers; /* read and found so far */
+    struct full_disk found;
+};
+
+void full_disk_done(struct full_disk *disk)
+{
+    free(disk->cause);
+    free(disk->next);
+    json_delete(disk->notes);
+}
+
+/* --- which containers --- */
+
+bool full_disk_keeps_exiting(const cJSON *status, int64_t now_us)
+{
+    /* An init container that has succeeded stays terminated. */
+    if (kube_container_terminated(status))
+        return kube_container_has_failed(status);
+    if (!kube_container_previous_exit(status))
+        return false;
+    const cJSON *running = kube_container_running(status);
+    if (!running)
+        return true;
+    /* It may be between two crashes. */
+    int64_t started_us = 0;
+    return time_parse_rfc3339(json_str(running, "startedAt") ?: "", &started_us, NULL) == 0 &&
+           now_us - started_us <= JUST_STARTED_US;
+}
+
+cJSON *full_disk_claims_of(const cJSON *pod, const char *container)
+{
+    const cJSON *spec = json_get(pod, "spec"), *mount = NULL;
+    const cJSON *found = object_find_item(json_get(spec, "containers"), "name", container)
+                             ?: object_find_item(json_get(spec, "initContainers"), "name", container);
+    cJSON *names = json_new_array();
+    cJSON_ArrayForEach (mount, json_get(found, "volumeMounts")) {
+        const cJSON *volume = object_find_item(json_get(spec, "volumes"), "name", json_str(mount, "name"));
+        const char *name = json_path_str(volume, "persistentVolumeClaim", "claimName", NULL);
+        if (name && !cJSON_IsTrue(json_get(mount, "readOnly")) && !json_has_str(names, name))
+            json_append_str(names, name);
+    }
+    return names;
+}
+
+/* Go programs print the error in lower case. */
+static void look_for_error(void *context, const char *text)
+{
+    bool *has_error = context;
+    *has_error |= strcasestr(text, NO_SPACE) != NULL;
+}
+
+static bool has_exited_without_space(struct search *search, const cJSON *pod, const cJSON *status)
+{
+    bool has_error = false;
+    look_for_error(&has_error, json_str(kube_container_latest_exit(status), "message") ?: "");
+    if (has_error || search->logs == LOGS_MAX)
+        return has_error;
+    search->logs++;
+    const struct pod_log_part part = {.container = json_str(status, "name"),
+                                      .is_previous = !kube_container_terminated(status),
+                                      .lines = LOG_LINES};
+    (void)pod_log_tail(search->server, pod, &part, look_for_error, &has_error, NULL);
+    return has_error;
+}
+
+/* --- what to say --- */
+
+/* NULL if it cannot be read. */
+static cJSON *get(struct ctl_server *server, enum kube_resource resource, const char *name)
+{
+    const char *namespace = kube_resource_info(resource)->namespaced ? server->namespace : NULL;
+    CLEANUP_FREE char *path = kube_path(resource, namespace, name, NULL);
+    cJSON *object = NULL;
+    (void)ctl_get(server, path, name, &object, NULL);
+    return object;
+}
+
+/* Why the PVC cannot be expanded, or NULL if nothing shows that. */
+static char *expansion_obstacle(struct ctl_server *server, const cJSON *claim)
+{
+    const char *name = kube_object_name(claim), *class_name = volume_class_of(claim);
+    if (!class_name || !*class_name)
+        return xasprintf("PVC %s has no StorageClass, so it cannot be expanded", name);
+    char *warning = provisioner_warning(claim);
+    if (warning)
+        return warning;
+    CLEANUP_JSON cJSON *class = get(server, KUBE_CLASS, class_name);
+    if (!class || cJSON_IsTrue(json_get(class, "allowVolumeExpansion")))
+        return NULL;
+    return xasprintf("StorageClass %s cannot expand its PVCs. If its driver supports expansion, set "
+                     "allowVolumeExpansion: true on it first",
+                     class_name);
+}
+
+static void add_note(struct search *search, const char *note)
+{
+    if (note && !json_has_str(search->found.notes, note))
+        json_append_str(search->found.notes, note);
+}
+
+/* The pods of a set usually fill their volumes alike, so the command is for all PVCs of the template. */
+static char *expand_command(const struct search *search, const cJSON *claim)
+{
+    const char *namespace = search->server->namespace;
+    const cJSON *template = volume_template_of(search->set, claim);
+    if (!template)
+        return xasprintf("neosetctl resize expand pvc/%s -n %s --size SIZE", kube_object_name(claim),
+                         namespace);
+    const char *kind = str_equal(json_str(search->set, "kind"), "StatefulSet") ? "sts" : "neo";
+    return xasprintf("neosetctl resize expand %s/%s -n %s --size %s=SIZE", kind,
+                     kube_object_name(search->set), namespace, kube_object_name(template));
+}
+
+/* Adds " data-db-0 (1Gi)" to text. Returns the command that expands that PVC, or NULL if it is expanding. */
+static char *describe_claim(struct search *search, const char *name, struct buf *text)
+{
+    CLEANUP_JSON cJSON *claim = get(search->server, KUBE_CLAIM, name);
+    buf_addf(text, " %s", name);
+    if (!claim)
+        return xasprintf("neosetctl resize expand pvc/%s -n %s --size SIZE", name, search->server->namespace);
+    const char *capacity = volume_size_text(volume_capacity(claim));
+    CLEANUP_FREE char *obstacle = expansion_obstacle(search->server, claim);
+    add_note(search, obstacle);
+    if (volume_size_compare(volume_request(claim), volume_capacity(claim)) > 0) {
+        buf_addf(text, " (%s, and requests %s)", capacity, volume_size_text(volume_request(claim)));
+        return NULL;
+    }
+    buf_addf(text, " (%s)", capacity);
+    return expand_command(search, claim);
+}
+
+static void report_container(struct search *search, const cJSON *pod, const char *container,
+                             const cJSON *claims)
+{
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    buf_addf(&text, "container %s of %s exited with \"" NO_SPACE "\", and writes to PVC", container,
+             kube_object_name(pod));
+    const cJSON *name = NULL;
+    cJSON_ArrayForEach (name, claims) {
+        if (name != claims->child)
+            buf_add_text(&text, " and");
+        CLEANUP_FREE char *command = describe_claim(search, name->valuestring, &text);
+        if (command && !search->found.next)
+            search->found.next = xasprintf("%s   (if %s is still full)", command, name->valuestring);
+    }
+    if (search->found.cause)
+        add_note(search, buf_text(&text));
+    else
+        search->found.cause = quantity_restore_units(xstrdup(buf_text(&text)));
+    search->containers++;
+}
+
+static void search_pod(struct search *search, const cJSON *pod)
+{
+    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
+    int64_t now_us = kube_client_server_us(search->server->client);
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *status = NULL;
+        cJSON_ArrayForEach (status, json_path(pod, "status", lists[i], NULL)) {
+            const char *container = json_str(status, "name");
+            if (!container || !full_disk_keeps_exiting(status, now_us))
+                continue;
+            CLEANUP_JSON cJSON *claims = full_disk_claims_of(pod, container);
+            if (claims->child && has_exited_without_space(search, pod, status))
+                report_container(search, pod, container, claims);
+        }
+    }
+}
+
+struct full_disk full_disk_find(struct ctl_server *server, const cJSON *set, const cJSON *pods)
+{
+    struct search search = {.server = server, .set = set, .found.notes = json_new_array()};
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, pods) {
+        bool is_member = kube_object_is_controlled_by(pod, kube_object_uid(set)) &&
+                         !kube_object_label(pod, NEOSET_HOOK_LABEL);
+        if (is_member && search.containers < CONTAINERS_MAX)
+            search_pod(&search, pod);
+    }
+    return search.found;
+}

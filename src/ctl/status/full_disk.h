@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * For `why`: finds the containers that mount a PVC, and keep exiting with "No space left on device". A PVC's
+ * status does not show that it is full. No other part of a log or termination message is kept, because those
+ * can hold secrets. A log or an object that the user may not read is skipped in silence. */
+#pragma once
+
+#include "ctl/server.h"
+
+struct full_disk {
+    char *cause;  /* about the first such container, without a final period; NULL if there is none */
+    char *next;   /* the command that expands its PVC; NULL if that is under way */
+    cJSON *notes; /* sentences about each container, and about a PVC that cannot be expanded */
+};
+void full_disk_done(struct full_disk *disk);
+#define CLEANUP_FULL_DISK __attribute__((cleanup(full_disk_done)))
+
+/* set is a StatefulSet or a NeoSet. Pods that are not its own are skipped. */
+struct full_disk full_disk_find(struct ctl_server *server, const cJSON *set, const cJSON *pods);
+
+/* Its rules, which do no I/O. status is an entry of a pod's container statuses. */
+bool full_disk_keeps_exiting(const cJSON *status, int64_t now_us);
+/* The names of the PVCs that the container can write files to. The caller frees the array. */
+cJSON *full_disk_claims_of(const cJSON *pod, const char *container);
