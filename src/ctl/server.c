@@ -187,6 +187,23 @@ static bool wait_for_answer(const struct ctl_server *server, struct question *qu
     return question->is_answered;
 }
 
+static void on_pause_over(void *context)
+{
+    struct question *question = context;
+    question->is_answered = true;
+    env_stop(question->env);
+}
+
+void ctl_server_pause(struct ctl_server *server, int64_t delay_us)
+{
+    struct question question = {.env = server->env};
+    struct env_timer *timer = env_timer_start(server->env, delay_us, on_pause_over, &question);
+    while (!question.is_answered && !server->must_exit)
+        env_run(server->env);
+    if (!question.is_answered)
+        env_timer_cancel(server->env, &timer);
+}
+
 int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON **ret, struct error **err)
 {
     struct question question = {.env = server->env, .what = what};

@@ -42,6 +42,8 @@ void ctl_server_catch_signals(struct ctl_server *server);
 /* Fails after a stop signal. For a command that has done all its work: a signal that comes together with the
  * last response ends no wait. */
 int ctl_server_check_interrupt(const struct ctl_server *server, struct error **err);
+/* Runs the event loop for that long, or until the command must exit. */
+void ctl_server_pause(struct ctl_server *server, int64_t delay_us);
 /* Lets an interrupted command clean up. A further signal still sets must_exit. */
 void ctl_server_forget_interrupt(struct ctl_server *server);
 

@@ -117,6 +117,24 @@ is "exactly the named PVCs" "2Gi 3Gi 3Gi" "$(requests db) $(requests web)"
 is "in its workload's history" "data-db-1=3Gi,(expand; pvc) completed" "$(operations db | sed 's/.*completed; //')"
 is "or in its own" "uploads=3Gi,(expand; pvc) completed" "$(operations uploads)"
 
+# On a new machine, another command is creating the first journal, and that looks truncated for a moment.
+mkdir -p "$scratch/new/neoset"
+coproc creator { exec python3 - "$scratch/new/neoset/neosetctl" <<'END'; }
+import fcntl, pathlib, sys, time
+with open(sys.argv[1] + ".lock", "w") as lock:
+    fcntl.lockf(lock, fcntl.LOCK_EX)
+    pathlib.Path(sys.argv[1] + ".db").touch()
+    wal = pathlib.Path(sys.argv[1] + ".db-wal")
+    wal.write_text("first pages")
+    print(flush=True)
+    time.sleep(2)
+    wal.unlink()
+    time.sleep(600)
+END
+read -r -u "${creator[0]}"
+XDG_STATE_HOME=$scratch/new says 0 'journaling in .*neosetctl-2.db' resize expand pvc/uploads --size 3500Mi
+kill $!
+
 # The first command holds its journal while it waits for a driver that never responds.
 kubectl annotate --overwrite storageclass simulated kubesim.neo.io/resizer=never >/dev/null
 neosetctl resize expand pvc/uploads --size 4Gi --timeout 10m >"$scratch/first" 2>&1 &
