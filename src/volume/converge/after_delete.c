@@ -151,7 +151,7 @@ static void take_sizes_and_pods_from_backup(struct converge *converge)
 static void discard_backup(struct converge *converge, enum error_code code, char *why)
 {
     CLEANUP_FREE char *cause = why;
-    if (choose_end_of_retention(converge))
+    if (choose_unmarking(converge) || choose_end_of_retention(converge))
         return;
     free(converge->why);
     converge->why = converge->loss ? xasprintf("%s; %s", converge->loss, cause) : STEAL(cause);
@@ -484,7 +484,7 @@ static void choose_completing(struct converge *converge)
         converge_wait(converge, ADOPTION_POLL_US, phrase);
         return;
     }
-    if (choose_end_of_retention(converge) || is_refused_lagging(converge))
+    if (choose_unmarking(converge) || choose_end_of_retention(converge) || is_refused_lagging(converge))
         return;
     note_pod_comparison(converge);
     converge->is_complete = is_all_that_is_wanted(converge);

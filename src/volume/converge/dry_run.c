@@ -230,6 +230,8 @@ static bool plans_recreation(const struct converge *converge)
  * needs expansion, the pods are checked next, and that needs a snapshot newer than the dry runs. */
 void finish_first_checks(struct converge *converge)
 {
+    if (choose_policy_check(converge))
+        return;
     if (plans_recreation(converge) && choose_pod_check(converge))
         return;
     json_delete(STEAL(converge->passed_pods));

@@ -50,6 +50,8 @@ bool converge_step_concerns_user(const struct converge *converge)
     case CONVERGE_PROTECT_POD:
     case CONVERGE_PROTECT_REVISION:
         return gitops_is_argo_cd(converge->snapshot->set);
+    case CONVERGE_UNMARK_POD:
+        return false;
     default:
         return true;
     }

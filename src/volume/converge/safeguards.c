@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Safeguards against a tool that deploys while the StatefulSet is absent: annotations on its pods and
- * revisions (volume/claim_protection.h), and a second owner for its PVCs (volume/retention.h). Each stage
- * patches the objects of one list. A rejected patch is only a warning, because not every role allows them. */
+ * revisions (volume/claim_protection.h, volume/orphan_mark.h), and a second owner for its PVCs
+ * (volume/retention.h). Each stage patches the objects of one list. A rejected patch is only a warning,
+ * because not every role allows them. */
 #include "volume/converge/internal.h"
 
 #include "volume/claim_protection.h"
+#include "volume/orphan_mark.h"
 #include "volume/replicas.h"
 #include "volume/retention.h"
 
@@ -15,8 +17,6 @@ enum { PATCHES_MAX = 3 };
  * starts until this resize has ended. */
 #define SCALE_DOWN_US (180 * US_PER_S)
 
-#define PROTECTED "annotated so that Argo CD does not prune it"
-#define PRUNE_RISK "Argo CD could prune it during the resize"
 #define SCALE_RISK "an apply with fewer replicas during the resize could delete PVCs"
 #define RETAINED_RISK                                                                                        \
     "it keeps the Namespace as an owner, and outlives a scale-down until the controller or a resize "        \
@@ -27,10 +27,15 @@ static const struct safeguard {
     enum kube_resource resource;
     const char *noun, *result, *risk;
 } safeguards[CONVERGE_STAGE_COUNT] = {
-    [CONVERGE_PROTECT_POD] = {KUBE_POD, "pod", PROTECTED, PRUNE_RISK},
-    [CONVERGE_PROTECT_REVISION] = {KUBE_REVISION, "revision", PROTECTED, PRUNE_RISK},
+    [CONVERGE_PROTECT_POD] =
+        {KUBE_POD, "pod", "annotated so that Argo CD does not prune it, and no deployment deletes it",
+         "Argo CD could prune it during the resize, or a deployment with fewer replicas delete it"},
+    [CONVERGE_PROTECT_REVISION] = {KUBE_REVISION, "revision", "annotated so that Argo CD does not prune it",
+                                   "Argo CD could prune it during the resize"},
     [CONVERGE_RETAIN] = {KUBE_CLAIM, "PVC", "has the Namespace as an owner, so that no scale-down deletes it",
                          SCALE_RISK},
+    [CONVERGE_UNMARK_POD] = {KUBE_POD, "pod", "no longer has the resize's mark",
+                             "it keeps the annotation " ORPHAN_MARK_ANNOTATION},
     [CONVERGE_END_RETENTION] = {KUBE_CLAIM, "PVC", "no longer has the Namespace as an owner", RETAINED_RISK},
 };
 
@@ -54,6 +59,10 @@ static cJSON *patch_of(const struct converge *converge, enum converge_stage stag
     if (kube_object_is_deleting(object) || !kube_object_uid(object))
         return NULL;
     switch (stage) {
+    case CONVERGE_PROTECT_POD:
+        return orphan_mark_begin_patch(object, snapshot->set);
+    case CONVERGE_UNMARK_POD:
+        return orphan_mark_end_patch(object, snapshot->set);
     case CONVERGE_RETAIN:
         return retention_begin_patch(object, snapshot->set, snapshot->namespace_uid,
                                      converge_mode_is_declared(converge->options.mode) ? converge->sizes
@@ -142,11 +151,18 @@ bool choose_safeguard(struct converge *converge)
         return false;
     if (snapshot->namespace_uid)
         return choose_in(converge, CONVERGE_RETAIN, converge->own_claims);
+    if (converge->policy == POLICY_IN_FORCE)
+        return false;
     converge_warn(converge, CONVERGE_RETAIN,
                   xasprintf("StatefulSet %s has whenScaled: Delete, so " SCALE_RISK
                             ". To prevent that, grant the RBAC permission `get namespaces`",
                             converge->name));
     return false;
+}
+
+bool choose_unmarking(struct converge *converge)
+{
+    return choose_in(converge, CONVERGE_UNMARK_POD, converge->snapshot->pods);
 }
 
 bool choose_end_of_retention(struct converge *converge)

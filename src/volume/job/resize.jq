@@ -116,10 +116,10 @@ def with_option($option):
     | if ([split(",")[] | sub("\\A[ \\t\\r\\n]+"; "") | sub("[ \\t\\r\\n]+\\z"; "") | select(startswith($key))][0]) == $option then .
       elif . == "" then $option else $option + "," + . end;
 
-# The patch that adds the annotations of claim_protection.h, if the object lacks any.
-def protection(more):
+# The patch that adds $mark and the annotations of claim_protection.h, if the object lacks any.
+def protection(more; $mark):
     .metadata | (.annotations // {}) as $old
-    | ($old | .["argocd.argoproj.io/sync-options"] |= (more | with_option("Prune=false"))
+    | ($old + $mark | .["argocd.argoproj.io/sync-options"] |= (more | with_option("Prune=false"))
         | .["argocd.argoproj.io/compare-options"] |= with_option("IgnoreExtraneous")
         | with_entries(select(.value != $old[.key]))) as $new
     | select($new != {}) | {metadata: {uid, resourceVersion, annotations: $new}} | tojson;
@@ -231,7 +231,7 @@ def judge_claims($live; $claims; $plan):
                 | "PVC \(.metadata.name): the storage driver cannot provide \(request); its capacity is \(.status.capacity.storage // "unknown")"],
             retrying: [$declared.volumeClaimTemplates[] | (request | size) as $to | claims_named($declared.name; .metadata.name; $claims)[]
                 | "PVC \(.metadata.name): \(retry_message)\(excess_note($to))"],
-            unprotected: [$claims[] | select(.metadata.deletionTimestamp == null) | [.metadata.name] + (protection(with_option("Delete=false")) | [.])],
+            unprotected: [$claims[] | select(.metadata.deletionTimestamp == null) | [.metadata.name] + (protection(with_option("Delete=false"); {}) | [.])],
             says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + owner_notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 
@@ -264,9 +264,10 @@ def judge($live; $all):
     | map(restore_units)),
   (map(select(.outcome == "grow" and .live.metadata.deletionTimestamp == null)) | map(.claims[]) | sort_by(.name)[] | ["claim", .name, (.from, .to | restore_units)] + .patches),
   (.[] | select(.outcome == "grow" and .live.metadata.deletionTimestamp == null) | ["protect"] + .unprotected[]),
-  (.[] | select(.outcome == "grow") | .live.metadata.uid as $uid | $dependents[].items[]
+  (.[] | select(.outcome == "grow") | .name as $name | .live.metadata.uid as $uid | $dependents[].items[]
     | select(.metadata.deletionTimestamp == null and any(.metadata.ownerReferences[]?; .uid == $uid))
-    | ["orphan", .metadata.name] + (protection(.) | [.])),
+    | (if .kind == "Pod" then {"apps.neo.io/orphaned-for-resize": $name} else {} end) as $mark
+    | ["orphan", .metadata.name] + (protection(.; $mark) | [.])),
   (.[] | select(.outcome == "grow") | .name as $name | .live
     | if .metadata.deletionTimestamp then ["gone", $name, .metadata.uid]
       else ["set", $name, .metadata.uid, (.metadata.generation // 0 | tostring)] end)

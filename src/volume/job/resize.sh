@@ -5,7 +5,8 @@
 # server-side dry runs before the first write. If interrupted, rerun the script.
 #
 # Needs POSIX sh, kubectl and jq, and permission to get and delete these StatefulSets and to get, list and patch PVCs.
-# With the same permissions on pods and ControllerRevisions, it keeps Argo CD from pruning them.
+# With the same permissions on pods and ControllerRevisions, it annotates them: Argo CD then does not prune them, and
+# neoset's admission policy refuses a StatefulSet that would delete a pod.
 #
 # RESIZE_NAMESPACE         namespace of the StatefulSets
 # RESIZE_DECLARED          their desired state, as printed by `neosetctl resize declared`
@@ -169,7 +170,8 @@ protect_claims() {
     done
 }
 
-# Argo CD can also prune pods and ControllerRevisions that have no owner. Returns 1 if RBAC or admission denies an annotation.
+# Argo CD can also prune pods and ControllerRevisions that have no owner, and a StatefulSet with fewer replicas deletes
+# pods. Returns 1 if RBAC or admission denies an annotation.
 protect_orphans() { # resource
     tries=0
     said="another client or a webhook removes the annotations"
@@ -404,7 +406,7 @@ done
 protect_claims
 if [ -s "$work/sets" ]; then
     protect_orphans pods ||
-        say "warning: the pods may not be annotated, so Argo CD could prune them: see --protect-pods of \`neosetctl resize job\`"
+        say "warning: the pods may not be annotated, so Argo CD could prune them, or a manifest with fewer replicas delete them: see --protect-pods of \`neosetctl resize job\`"
     # A namespace's admin cannot grant this, and the recreated StatefulSet writes its revision again.
     protect_orphans controllerrevisions.apps || :
 fi

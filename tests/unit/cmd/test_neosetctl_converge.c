@@ -71,8 +71,9 @@ static void volumes_grow_and_the_next_apply_changes_nothing(void **state)
     int event_lists = count_requests(stage, "/events.*VolumeResizeFailed");
     assert_in_range(event_lists, 0, count_requests(stage, "\"list\".*persistentvolumeclaims"));
     requests -= event_lists;
-    /* Per PVC: dry run, expansion, annotations. The pods and the revision are annotated after one dry run. */
-    assert_in_range(requests, 20, 3 * 3 + (1 + 3 + 1) + 44 + 30);
+    /* Per PVC: dry run, expansion, annotations. The pods and the revision are annotated after one dry run.
+     * The pods are unmarked in a pass of their own. */
+    assert_in_range(requests, 20, 3 * 3 + (1 + 3 + 1) + (3 + 4) + 44 + 30);
     assert_converged(stage, pods, "2Gi");
     CLEANUP_FREE char *after = set_text(stage);
     kubectl_apply(stage, "me");

@@ -11,7 +11,9 @@
 #include "volume/backup.h"
 #include "volume/converge/converge.h"
 #include "volume/converge/goal.h"
+#include "volume/converge/recreate.h"
 #include "volume/expansion.h"
+#include "volume/orphan_mark.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,9 +62,11 @@ struct scene {
     enum converge_service service;
     const char *namespace_uid;
     int64_t boot_us;
-    int64_t wall_off_us; /* of our wall clock, to the server's */
-    bool has_pod_rule;   /* otherwise next() admits each dry run of a pod */
-    int kept_count;      /* so far */
+    bool has_policy;      /* the one that protects orphaned pods */
+    bool shows_unmarking; /* otherwise the pods lose their mark when a resized StatefulSet adopts them */
+    int64_t wall_off_us;  /* of our wall clock, to the server's */
+    bool has_pod_rule;    /* otherwise next() admits each dry run of a pod */
+    int kept_count;       /* so far */
 };
 
 static const char set_text[] =
@@ -81,6 +85,8 @@ static const char set_text[] =
 #define PROTECTED_ORPHAN                                                                                     \
     "{'metadata':{'annotations':{'argocd.argoproj.io/sync-options':'Prune=false','argocd.argoproj.io/"       \
     "compare-options':'IgnoreExtraneous'}}}"
+#define MARKED_POD "{'metadata':{'annotations':{'" ORPHAN_MARK_ANNOTATION "':'db'}}}"
+#define UNMARKED_POD "{'metadata':{'annotations':{'" ORPHAN_MARK_ANNOTATION "':null}}}"
 
 static inline void add_pod(struct scene *scene, const char *name, const char *patch)
 {
@@ -93,8 +99,10 @@ static inline void add_pod(struct scene *scene, const char *name, const char *pa
                   "'containerStatuses':[{'restartCount':0}]}}",
                   name, name);
     cJSON *pod = parse(text);
-    CLEANUP_JSON cJSON *change = parse(patch), *protection = parse(PROTECTED_ORPHAN);
+    CLEANUP_JSON cJSON *change = parse(patch), *protection = parse(PROTECTED_ORPHAN),
+                       *mark = parse(MARKED_POD);
     merge(pod, protection);
+    merge(pod, mark);
     merge(pod, change);
     json_append_item(scene->pods, pod);
 }
@@ -199,13 +207,28 @@ static inline void begin_desired(struct scene *scene)
 }
 
 static inline void agree(struct scene *scene);
+static inline void answer(struct scene *scene, int http, const char *body);
+
+static inline void answer_policy_check(struct scene *scene)
+{
+    assert_non_null(
+        json_path(scene->turn.ask.body, "metadata", "annotations", "apps.neo.io/check-policy", NULL));
+    if (scene->has_policy)
+        answer(scene, 403,
+               "{\"kind\":\"Status\",\"reason\":\"Forbidden\",\"message\":\"ValidatingAdmissionPolicy "
+               "'neoset-keep-pods' with binding 'neoset-keep-pods' denied request: in force\"}");
+    else
+        answer(scene, 409, "{\"kind\":\"Status\",\"reason\":\"AlreadyExists\",\"message\":\"exists\"}");
+}
 
 static inline void next(struct scene *scene)
 {
     if (scene->turn.step)
         step_request_free(scene->turn.step);
     converge_next(scene->converge, &scene->turn);
-    if (scene->turn.stage == CONVERGE_CHECK_POD && !scene->has_pod_rule)
+    if (scene->turn.stage == CONVERGE_CHECK_POLICY)
+        answer_policy_check(scene);
+    else if (scene->turn.stage == CONVERGE_CHECK_POD && !scene->has_pod_rule)
         agree(scene);
 }
 
@@ -434,6 +457,22 @@ static inline void set_comes(struct scene *scene, const cJSON *body, const char 
     cJSON_ArrayForEach (pod, scene->pods)
         change(pod, owner);
     change(scene->revisions->child, owner);
+    CLEANUP_FREE char *sizes = recreate_sizes_text(body);
+    if (scene->shows_unmarking || str_equal(sizes, "data=1Gi"))
+        return;
+    cJSON_ArrayForEach (pod, scene->pods)
+        change(pod, UNMARKED_POD);
+}
+
+/* The resize removes the mark from both pods, and reads again. */
+static inline void unmark_pods(struct scene *scene)
+{
+    for (int i = 0; i < 2; i++) {
+        expect(scene, CONVERGE_UNMARK_POD);
+        merge(named(scene->pods, scene->turn.step->name), scene->turn.step->body);
+        apply(scene);
+    }
+    look(scene);
 }
 
 /* It is made, of uid u2, and its controller has taken its pods over. */

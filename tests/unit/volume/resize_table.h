@@ -22,8 +22,9 @@ struct resize_row {
     struct converge_options options;
     enum converge_service service;
     bool cannot_get_namespace;
-    const char *after, *then;      /* after this action, another client makes these changes */
-    const char *rejected, *undone; /* the API server rejects this action, or a webhook undoes it */
+    bool has_policy, shows_unmarking; /* as in the scene */
+    const char *after, *then;         /* after this action, another client makes these changes */
+    const char *rejected, *undone;    /* the API server rejects this action, or a webhook undoes it */
     /* The status and body of the response to the dry runs of db-1, after so many that pass. */
     int pod_status, pod_passes;
     const char *pod_response;
@@ -143,6 +144,7 @@ static inline char *action_of(const struct converge_action *turn)
         [CONVERGE_PROTECT_REVISION] = "annotate revision",
         [CONVERGE_RETAIN] = "retain",
         [CONVERGE_END_RETENTION] = "release",
+        [CONVERGE_UNMARK_POD] = "unmark",
         [CONVERGE_CLEAN] = "unmark",
     };
     const struct step_request *step = turn->step;
@@ -222,6 +224,8 @@ static inline void run_resize(const struct resize_row *row)
     scene->quotas = json_new_array();
     scene->has_pod_rule = row->pod_status != 0;
     scene->service = row->service;
+    scene->has_policy = row->has_policy;
+    scene->shows_unmarking = row->shows_unmarking;
     scene->namespace_uid = row->cannot_get_namespace ? NULL : "n1";
     change_cluster(
         scene, "revision: {metadata: {resourceVersion: '2'}}, set: {metadata: {managedFields: [{manager: me, "

@@ -279,13 +279,15 @@ run_scenes() {
     expect "and a rerun annotates the expanded PVCs" 0 "PVC data-db-1: annotated" "$BOTH delete db"
     expect "without access to pods it warns" 0 "see --protect-pods" "$BOTH delete db"
     scene pods "$all"
-    jq -c '.pods = [("set", "other") | {metadata: {name: ., uid: ., resourceVersion: "7", ownerReferences: [{uid: "uid-\(.)"}]}}]' \
+    jq -c '.pods = [("set", "other") | {kind: "Pod", metadata: {name: ., uid: ., resourceVersion: "7", ownerReferences: [{uid: "uid-\(.)"}]}}]' \
         "$run/state.json" >"$run/new" && mv "$run/new" "$run/state.json"
     FAKE_FAULTS=pods-unavailable run_script "$shell"
     expect "a pod that could not be annotated keeps the set" 1 "their pods cannot be annotated" "$BOTH"
     run_script "$shell"
     jq -c '[.pods[].metadata.annotations["argocd.argoproj.io/sync-options"]]' "$run/state.json" >>"$run/out"
     expect "only its own pods are annotated" 0 '["Prune=false",null]' "$BOTH delete db"
+    jq -c '[.pods[].metadata.annotations["apps.neo.io/orphaned-for-resize"]]' "$run/state.json" >>"$run/out"
+    expect "and marked for the admission policy" 0 '["db",null]' "$BOTH delete db"
     scene denied-pod "$all"
     jq -c '.pods = [("denied", "next") | {metadata: {name: ., uid: ., resourceVersion: "7", ownerReferences: [{uid: "uid-set"}]}}]' \
         "$run/state.json" >"$run/new" && mv "$run/new" "$run/state.json"

@@ -658,6 +658,8 @@ static void somebody_who_makes_it_again_with_the_old_sizes_is_overcome_three_tim
         set_comes(scene, old, uid);
         change(scene->set, "{'metadata':{'annotations':null},'spec':{'replicas':2}}");
         look(scene);
+        if (times == 3)
+            unmark_pods(scene);
         expect(scene, CONVERGE_DELETE_BACKUP);
         apply(scene);
         look(scene);
@@ -723,6 +725,7 @@ static void an_owner_that_restores_the_old_sizes_ends_the_resize_at_once(void **
     set_comes(scene, old, "u2");
     change(scene->set, "{'metadata':{'annotations':null}}");
     look(scene);
+    unmark_pods(scene);
     expect(scene, CONVERGE_DELETE_BACKUP);
     apply(scene);
     look(scene);

@@ -54,6 +54,7 @@ static void the_controller_leaves_a_statefulset_that_returned_with_the_old_sizes
     set_comes(scene, old, "u2");
     json_remove(json_get(scene->set, "metadata"), "annotations");
     look(scene);
+    unmark_pods(scene);
     expect(scene, CONVERGE_DELETE_BACKUP);
     apply(scene);
     look(scene);
@@ -70,6 +71,7 @@ static void a_new_installation_of_the_same_name_is_not_resized(void **state)
     change(named(scene->pods, "db-0"), "{'metadata':{'uid':'new-0'}}");
     change(named(scene->pods, "db-1"), "{'metadata':{'uid':'new-1'}}");
     look(scene);
+    unmark_pods(scene);
     expect(scene, CONVERGE_DELETE_BACKUP);
     apply(scene);
     look(scene);

@@ -214,6 +214,24 @@ TABLE(the_delete_waits_for_settled_pods)
     "metadata: {managedFields: [{manager: kubectl, subresource: scale, fieldsV1: {'f:spec': {'f:replicas': " \
     "{}}}}]},"
 
+#define NOT_MARKED ANNOTATED(ORPHAN_MARK_ANNOTATION ": null")
+
+TABLE(the_pods_are_marked_while_they_have_no_owner)
+{
+    static const struct resize_row rows[] = {
+        {"a resize", POD(0, NOT_MARKED) POD(1, UNANNOTATED), .shows_unmarking = true,
+         .actions = EXPAND "annotate db-0; annotate db-1; " REPLACE "unmark db-0; unmark db-1; " DROP_BACKUP},
+        {"a GitLabCore", POD(0, NOT_MARKED), CONTROLLER, .shows_unmarking = true,
+         .actions = EXPAND "annotate db-0; " REPLACE "unmark db-0; unmark db-1; " DROP_BACKUP},
+        {"the mark is rejected", POD(0, NOT_MARKED), .rejected = "annotate db-0",
+         .actions = EXPAND "annotate db-0; " RECREATE, .warns = "pod db-0*fewer replicas delete it*"},
+        {"its removal is rejected", .shows_unmarking = true, .rejected = "unmark db-0",
+         .actions = EXPAND REPLACE "unmark db-0; unmark db-1; " DROP_BACKUP,
+         .warns = "pod db-0*keeps the annotation " ORPHAN_MARK_ANNOTATION "*"},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
 TABLE(a_user_is_warned_of_clients_that_may_create_the_statefulset)
 {
     static const struct resize_row rows[] = {
@@ -225,6 +243,8 @@ TABLE(a_user_is_warned_of_clients_that_may_create_the_statefulset)
         {"scaled like the manifest", SET(SCALED), .actions = EXPAND RECREATE},
         {"scaled beyond it", SET(SCALED) "manifest: {spec: {replicas: 1}}", .actions = EXPAND RECREATE,
          .warns = "*let no tool apply its manifest*"},
+        {"with the policy", SET(SCALED) "manifest: {spec: {replicas: 1}}", .has_policy = true,
+         .actions = EXPAND RECREATE},
         {"no manifest", NO_MANIFEST SET(SCALED), GOAL("data=2Gi"), .actions = EXPAND RECREATE,
          .warns = "*let no tool apply its manifest*"},
         {"a GitLabCore", SET(SCALED) "manifest: {spec: {replicas: 1}}", CONTROLLER,
@@ -550,11 +570,12 @@ TABLE(a_named_pvc_is_expanded_alone)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
-#define AT_DRIVER(request, size)                                                                             \
+#define BEGUN_AT(request, size, time)                                                                        \
     PVC(0, REQUESTS(request) BY_US                                                                           \
         "status: {allocatedResources: {storage: " size "}, "                                                 \
         "allocatedResourceStatuses: {storage: ControllerResizeInProgress}, conditions: [{type: Resizing, "   \
-        "status: 'True', lastTransitionTime: '" OLD "'}]}")
+        "status: 'True', lastTransitionTime: '" time "'}]}")
+#define AT_DRIVER(request, size) BEGUN_AT(request, size, OLD)
 #define FAILURE(code, first, last)                                                                           \
     "{reason: VolumeResizeFailed, involvedObject: {uid: c-data-db-0}, firstTimestamp: '" first "', "         \
     "lastTimestamp: '" last "', message: 'rpc error: code = " code " desc = no'},"
@@ -634,8 +655,7 @@ TABLE(a_pool_counts_as_full_only_after_a_minute)
              "DeadlineExceeded", OLD, "2023-11-14T22:13:00Z")),
          ONLY("data=2Gi"), .actions = "wait 40s; ", HOLDS_OTHERS},
         {"the Event began in an earlier expansion",
-         NO_MANIFEST FULL_POOL("2Gi", "2Gi") PVC(
-             0, "status: {conditions: [{type: Resizing, status: 'True', lastTransitionTime: '" YOUNG "'}]}"),
+         NO_MANIFEST BEGUN_AT("2Gi", "2Gi", YOUNG) EVENTS(FAILURE("ResourceExhausted", OLD, YOUNG)),
          ONLY("data=2Gi"), .actions = "wait 58s; ", HOLDS_OTHERS},
         {"a corrected size does not wait for the verdict", NO_MANIFEST THROTTLED("2Gi", "2Ti"),
          ONLY("data=2Gi"), .actions = EXPAND_PVC(1) "wait 58s; ", STAYS_STUCK},
@@ -726,6 +746,8 @@ TABLE(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them)
          .actions = EXPAND RETAIN REPLACE RELEASE DROP_BACKUP, .warns = "*let no tool apply its manifest*"},
         {"a pipeline", SET(DELETES_PVCS DEPLOYED), .actions = EXPAND RECREATE,
          .warns = "*Let nothing deploy it*"},
+        {"a pipeline with the policy", SET(DELETES_PVCS DEPLOYED), .has_policy = true,
+         .actions = EXPAND RECREATE},
         {"its plan", SET(DELETES_PVCS DEPLOYED), MODE(PLAN), .actions = TRY,
          .warns = "*Let nothing deploy it*"},
         {"another workload's PVC", SET(WHEN_SCALED) PVC(1, "metadata: {labels: null}"),
@@ -734,6 +756,8 @@ TABLE(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them)
          .actions = EXPAND_ONE(1) "retain data-db-1; " REPLACE "release data-db-1; " DROP_BACKUP},
         {"no permission", SET(WHEN_SCALED), .cannot_get_namespace = true, .actions = EXPAND RECREATE,
          .warns = "*`get namespaces`"},
+        {"the policy stands in", SET(WHEN_SCALED), .cannot_get_namespace = true, .has_policy = true,
+         .actions = EXPAND RECREATE},
         {"no need for it", .cannot_get_namespace = true, .actions = EXPAND RECREATE},
         {"rejected", SET(WHEN_SCALED), .rejected = "retain data-db-0",
          .actions = EXPAND RETAIN REPLACE "release data-db-1; " DROP_BACKUP, .warns = "*could delete PVCs*"},
@@ -857,6 +881,7 @@ int main(void)
         cmocka_unit_test(a_request_is_lowered_only_when_a_user_asks_for_it),
         cmocka_unit_test(the_wait_for_file_systems_succeeds_only_when_every_pvc_has_the_size),
         cmocka_unit_test(the_delete_waits_for_settled_pods),
+        cmocka_unit_test(the_pods_are_marked_while_they_have_no_owner),
         cmocka_unit_test(a_user_is_warned_of_clients_that_may_create_the_statefulset),
         cmocka_unit_test(the_delete_waits_for_the_annotations_against_argo_cd),
         cmocka_unit_test(no_pod_is_written_or_orphaned_if_admission_would_reject_or_restart_one),
