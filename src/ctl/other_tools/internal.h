@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * table.c has the warnings, objects.c finds the objects that they depend on, network.c evaluates
- * NetworkPolicies, zones.c orders a rollout group, and argocd.c reads Argo CD's Applications. */
+ * NetworkPolicies, and zones.c orders a rollout group. */
 #pragma once
 
 #include "ctl/other_tools/other_tools.h"
 #include "kube/object.h"
 
 #define ROLLOUT_GROUP_LABEL "rollout-group"
-#define ARGOCD_COMPARE_OPTIONS "argocd.argoproj.io/compare-options"
 
-/* The cluster's objects of a kind, or NULL if they cannot be listed. The caller frees the array. */
-cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
-                             const char *namespace);
 /* An array of the objects of a kind in the namespace, which tools owns. NULL if the user may not list them.
  * A NULL namespace, also in a manifest, matches any. */
 const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
@@ -37,7 +33,3 @@ const char *other_tools_policy_that_blocks(struct other_tools *tools, const cJSO
 /* The updateStrategy.order for the set's rollout group, as "[zone-a, zone-b]". NULL if the group has too few
  * or too many sets for one. The caller frees it. */
 char *other_tools_zone_order(struct other_tools *tools, const cJSON *set);
-
-/* The set's Application if it uses server-side diff without IncludeMutationWebhook, or NULL. tools owns it.
- */
-const cJSON *other_tools_application_that_misses_changes(struct other_tools *tools, const cJSON *set);

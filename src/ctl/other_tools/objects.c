@@ -17,8 +17,9 @@ void other_tools_done(struct other_tools *tools)
     json_index_done(&tools->index);
 }
 
-cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
-                             const char *namespace)
+/* The cluster's objects of a kind, or NULL if they cannot be listed. The caller frees the array. */
+static cJSON *list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
+                        const char *namespace)
 {
     enum kube_resource resource = KUBE_POD;
     cJSON *items = NULL;
@@ -60,7 +61,7 @@ static void add_manifests(const struct other_tools *tools, const struct kube_res
 static cJSON *collect(const struct other_tools *tools, const struct kube_resource_info *kind,
                       const char *namespace)
 {
-    CLEANUP_JSON cJSON *live = other_tools_list_live(tools, kind, namespace);
+    CLEANUP_JSON cJSON *live = list_live(tools, kind, namespace);
     if (!live)
         return cJSON_CreateNull();
     cJSON *items = json_new_array();
