@@ -469,6 +469,7 @@ static inline void unmark_pods(struct scene *scene)
 {
     for (int i = 0; i < 2; i++) {
         expect(scene, CONVERGE_UNMARK_POD);
+        assert_false(converge_step_concerns_user(scene->converge));
         merge(named(scene->pods, scene->turn.step->name), scene->turn.step->body);
         apply(scene);
     }

@@ -6,6 +6,7 @@
 #include "row_expect.h"
 #include "volume/backup.h"
 #include "volume/claim_protection.h"
+#include "volume/orphan_mark.h"
 #include "volume/retention.h"
 
 #define SYNC "argocd.argoproj.io/sync-options"
@@ -94,6 +95,40 @@ TABLE(an_object_that_the_delete_would_not_orphan_is_not_annotated)
         CLEANUP_JSON cJSON *object = row_parse(objects[i]), *patch = orphan_protection_patch(object, owner);
         row_expect_yaml(objects[i], patch, NULL);
     }
+}
+
+/* --- the mark for the admission policy --- */
+
+#define MARK(value) "annotations: {" ORPHAN_MARK_ANNOTATION ": " value "}"
+#define OF(uid) "ownerReferences: [{uid: " uid ", controller: true}]"
+
+TABLE(only_the_statefulsets_own_live_pods_are_unmarked)
+{
+    static const struct {
+        const char *pod, *patch;
+    } rows[] = {
+        {"{metadata: {" OF("u1") ", " MARK("db") "}}", "{metadata: {" MARK("null") "}}"},
+        {"{metadata: {" OF("u1") "}}", NULL},
+        {"{metadata: {" MARK("db") "}}", NULL},
+        {"{metadata: {" OF("u2") ", " MARK("db") "}}", NULL},
+        {"{metadata: {deletionTimestamp: '2023-01-01T00:00:00Z', " OF("u1") ", " MARK("db") "}}", NULL},
+    };
+    CLEANUP_JSON cJSON *set = row_parse("{metadata: {name: db, uid: u1}}");
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        CLEANUP_JSON cJSON *pod = row_parse(rows[i].pod), *patch = orphan_mark_end_patch(pod, set);
+        row_expect_yaml(rows[i].pod, patch, rows[i].patch);
+    }
+}
+
+TABLE(the_mark_comes_with_the_annotations_for_argo_cd)
+{
+    CLEANUP_JSON cJSON *set = row_parse("{metadata: {name: db, uid: u1}}");
+    CLEANUP_JSON cJSON *own = row_parse("{metadata: {" OF("u1") "}}"),
+                       *other = row_parse("{metadata: {" OF("u2") "}}");
+    CLEANUP_JSON cJSON *patch = orphan_mark_begin_patch(own, set);
+    assert_string_equal(kube_object_annotation(patch, ORPHAN_MARK_ANNOTATION), "db");
+    assert_string_equal(kube_object_annotation(patch, "argocd.argoproj.io/sync-options"), "Prune=false");
+    assert_null(orphan_mark_begin_patch(other, set));
 }
 
 /* --- the Namespace as an owner --- */
@@ -203,6 +238,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(missing_options_are_put_before_those_of_the_user),
         cmocka_unit_test(an_object_that_the_delete_would_not_orphan_is_not_annotated),
+        cmocka_unit_test(only_the_statefulsets_own_live_pods_are_unmarked),
+        cmocka_unit_test(the_mark_comes_with_the_annotations_for_argo_cd),
         cmocka_unit_test(only_when_scaled_delete_needs_the_retention),
         cmocka_unit_test(the_namespace_joins_the_owners_of_each_replicas_pvc),
         cmocka_unit_test(a_command_takes_over_the_controllers_retention),
