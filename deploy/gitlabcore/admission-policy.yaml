@@ -2,7 +2,7 @@
 #
 # Chart values can make the controller write any object that the roles neoset-gitlabcore-base and -addons allow. These
 # policies admit only users who could already do that themselves. They need Kubernetes 1.30 or later.
-# If the controller runs in another namespace, replace every neoset-system below.
+# If the controller runs in another namespace, replace every neoset-system below. The last policy only protects the CRDs.
 #
 # CEL's cost limits allow 2 permission checks in an expression and 28 in a policy, so the roles take four policies.
 # tests/unit/release/test_admission_policy.c keeps them in step with rbac.yaml.
@@ -378,4 +378,30 @@ metadata:
   name: neoset-gitlabcore-writers-monitoring
 spec:
   policyName: neoset-gitlabcore-writers-monitoring
+  validationActions: [Deny]
+---
+# Deleting a CRD deletes its objects. The uninstall recipe removes this policy in an earlier command.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: neoset-gitlabcore-keep-crds
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      # Not by resourceNames, because a request to delete a collection has no name.
+      - {apiGroups: [apiextensions.k8s.io], apiVersions: [v1], operations: [DELETE], resources: [customresourcedefinitions]}
+  validations:
+    - expression: "!(oldObject.metadata.name in ['gitlabcores.apps.gitlab.com', 'gitlabsecrets.apps.gitlab.com'])"
+      reason: Forbidden
+      message: >-
+        Deleting GitLab's CRDs would delete every GitLabCore with its workloads. To remove them, follow "Uninstall" in
+        reference/gitlabcore.md of neoset's manual
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: neoset-gitlabcore-keep-crds
+spec:
+  policyName: neoset-gitlabcore-keep-crds
   validationActions: [Deny]

@@ -77,7 +77,8 @@ SCENARIO(the_policies_check_each_write_permission_of_the_roles)
     struct yaml_documents roles = read_manifests("deploy/gitlabcore/rbac.yaml");
     CLEANUP_JSON cJSON *expressions = json_new_array();
     for (size_t i = 0; i < policies.count; i++)
-        if (str_equal(json_str(policies.items[i], "kind"), "ValidatingAdmissionPolicy"))
+        if (str_equal(json_str(policies.items[i], "kind"), "ValidatingAdmissionPolicy") &&
+            !str_equal(kube_object_name(policies.items[i]), "neoset-gitlabcore-keep-crds"))
             add_expressions(&policies, policies.items[i], expressions);
     const cJSON *rule = NULL;
     cJSON_ArrayForEach (rule, rules_of(&roles, "neoset-gitlabcore-base"))

@@ -9,6 +9,7 @@ metadata:
   annotations:
     # Deleting a CRD deletes its objects, and all that they own.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: apps.gitlab.com
   scope: Namespaced
@@ -323,6 +324,7 @@ metadata:
   annotations:
     # Deleting a CRD deletes its objects, and all that they own.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: apps.gitlab.com
   scope: Namespaced
