@@ -19,19 +19,20 @@ import lifecycle
 from cluster import Cluster, Failure, Kubesim, RealCluster, interrupted, require
 from commands import Adopt, Apply, Command, Expand, FirstOfTwo, Replace, Resize, SecondOfTwo, Undo
 from declared import Autoscaled, Declared, Retained
+from helm_release import AdoptRelease
 from operation import Operation
 from rollouts import GitLabCore, Hook, InPlace
 
 OPERATIONS = {"resize": Resize, "first-of-two": FirstOfTwo, "second-of-two": SecondOfTwo, "apply": Apply,
               "expand": Expand, "adopt": Adopt, "undo": Undo, "replace": Replace, "hook": Hook,
               "in-place": InPlace, "gitlabcore": GitLabCore, "declared": Declared,
-              "autoscaled": Autoscaled, "retained": Retained}
+              "autoscaled": Autoscaled, "retained": Retained, "adopt-release": AdoptRelease}
 EDGES = {"before": "send", "after": "outcome", "term": "send"}  # src/control/crash.h
 SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delete.StatefulSet/after/newer",
            "adopt/create-neoset.NeoSet/after/delete", "undo/orphan-delete.NeoSet/after/lose-pod",
            "replace/delete.PersistentVolumeClaim/after/lose-pod", "hook/create-pod.Pod/after/newer",
            "in-place/update-in-place.Pod/after/old", "gitlabcore/apply.StatefulSet/after/old",
-           "declared/orphan-delete.StatefulSet/after/lose-pod", "crashing/watch/pods"]
+           "declared/orphan-delete.StatefulSet/after/lose-pod", "crashing/watch/pods", "adopt-release"]
 # An injected bug for each excuse of Journal.is_excused(), and a cell that must fail with it.
 BUGS = {"step-key-is-overlooked": "resize/grow-claim.PersistentVolumeClaim/after/lose-pod",
         "created-object-is-not-found": "resize/create-revision.ControllerRevision/after/lose-pod",
@@ -82,6 +83,8 @@ CHANGES: dict[str, Callable[[Operation], set[str] | None]] = {
 
 def changes_of(operation: Operation, moment: str) -> list[str]:
     """SIGTERM leaves states that SIGKILL leaves too, so it needs fewer changes."""
+    if isinstance(operation, AdoptRelease):
+        return [] if moment == "term" else list(operation.more_changes)
     if moment == "term":
         return ["same"]
     return [*(() if isinstance(operation, (FirstOfTwo, Autoscaled, Retained)) else CHANGES), *operation.more_changes]
@@ -167,6 +170,8 @@ def run_cells(options: argparse.Namespace, folder: Path) -> list[bool]:
     patterns = options.patterns or (SAMPLES if options.real else ["*"])
     server = RealCluster if options.real else Kubesim
     finders = dict.fromkeys(OPERATIONS, find_cells) | ({} if options.real else {"lifecycle": lifecycle.find_cells})
+    if not options.real:
+        del finders["adopt-release"]
     finders["crashing"] = crashing.find_cells
     results: list[bool] = []
     selected: list[str] = []
