@@ -5,6 +5,9 @@
 #include "neoset/model/rules/order.h"
 #include "neoset/plan/slot.h"
 
+#include "base/json_make.h"
+#include "row_object.h"
+
 #include <setjmp.h>
 
 #include <cmocka.h>
@@ -140,6 +143,89 @@ static void a_sidecar_gets_new_files_too(void **state)
     assert_int_equal(method_of(PROXIED("proxy:1"), PROXIED("proxy:2"), input), CHANGE_RESTART);
 }
 
+/* An object with this spec, which is YAML without its braces. The first container gets the image. */
+static cJSON *with_image(const char *spec, const char *image)
+{
+    CLEANUP_FREE char *members = xasprintf("spec: {%s}", spec);
+    cJSON *object = row_object(members);
+    json_set_str(json_path(object, "spec", "containers", NULL)->child, "image", image);
+    return object;
+}
+
+/* The first reason to recreate a pod whose first container gets a new image, or "". live is what admission
+ * has made of the template's spec, or NULL. */
+static char *reason_for_new_image(const char *spec, const char *live, struct change_input input)
+{
+    CLEANUP_JSON cJSON *old = with_image(spec, "db:1"), *new = with_image(spec, "db:2");
+    CLEANUP_JSON cJSON *object = with_image(live ?: spec, "db:1");
+    json_add_item(object, "metadata", json_make("{name: %s}", "db-0"));
+    json_add_item(object, "status", json_make("{observedGeneration: %d}", 1));
+    CLEANUP_FREE char *from = json_print(old), *to = json_print(new);
+    struct intern *pool = intern_make();
+    struct cached_pod *pod = cached_pod_make(pool, object);
+    struct template_diff diff;
+    template_diff_make(from, to, &diff);
+    input.diff = &diff;
+    input.pod = pod;
+    CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(&input);
+    assert_int_equal(change.method, change.reason_count > 0 ? CHANGE_RECREATE : CHANGE_RESTART);
+    template_diff_done(&diff);
+    cached_pod_free(pod);
+    intern_free(pool);
+    return xstrdup(change.reason_count > 0 ? change.reasons[0] : "");
+}
+
+#define MOUNT(volume) "volumeMounts: [{name: " volume "}]"
+#define DB(db, exporter) "containers: [{name: db, " db "}, {name: exporter, image: ex, " exporter "}]"
+#define INIT(more) ", initContainers: [{name: fetch, image: init, " more "}]"
+#define VOLUMES(keys) ", volumes: [{name: out, emptyDir: {}}, {name: keys, " keys "}]"
+#define STORE VOLUMES("csi: {driver: secrets-store.csi.k8s.io}")
+#define SECRET VOLUMES("secret: {secretName: s}")
+#define RENDERS INIT("volumeMounts: [{name: keys}, {name: out}]")
+#define ENV_FILE "env: [{name: A, valueFrom: {fileKeyRef: {volumeName: out, path: env, key: A}}}]"
+#define FETCHES "volume keys fetches its secrets only for a new pod"
+#define PREPARES "init container fetch prepares files from a ConfigMap or Secret"
+#define INJECTED "the injected init container fetch prepares files for container db"
+
+static void a_new_image_gets_the_files_that_only_a_new_pod_fetches(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *template, *live, *reason;
+    } rows[] = {
+        {DB(MOUNT("keys"), "") STORE, NULL, FETCHES},
+        {DB(MOUNT("keys"), "") VOLUMES("csi: {driver: secrets-store-gke.csi.k8s.io}"), NULL, FETCHES},
+        {DB(MOUNT("keys"), "") VOLUMES("csi: {driver: csi.spiffe.io}"), NULL, ""},
+        {DB("", MOUNT("keys")) STORE, NULL, ""},
+        {DB(MOUNT("out"), "") RENDERS STORE, NULL, PREPARES},
+        {DB(ENV_FILE, "") RENDERS SECRET, NULL, PREPARES},
+        {DB("", ENV_FILE) RENDERS SECRET, NULL, ""},
+        /* The template shows that this init container has no source that a deployment could change. */
+        {DB(MOUNT("out"), "") INIT(MOUNT("out")) SECRET, NULL, ""},
+        {DB("", ""), DB(MOUNT("out"), "") INIT(MOUNT("out")) SECRET, INJECTED},
+        {DB("", ""), DB(ENV_FILE, "") INIT(MOUNT("out")) SECRET, INJECTED},
+        {DB("", ""), DB("", MOUNT("out")) INIT(MOUNT("out")) SECRET, ""},
+        {DB("", ""), DB(MOUNT("out"), "") INIT("") SECRET, ""},
+        {DB("", ""), DB(MOUNT("out"), "") INIT("restartPolicy: Always, " MOUNT("out")) SECRET, ""},
+        /* Every container gets the service account's token. */
+        {DB("", ""), DB(MOUNT("out"), "") INIT(MOUNT("out, readOnly: true")) SECRET, ""},
+        {DB("", ""), DB(MOUNT("keys"), "") INIT(MOUNT("keys")) VOLUMES("projected: {}"), ""},
+        {DB("", ""), DB(MOUNT("keys"), "") INIT(MOUNT("keys")) VOLUMES("downwardAPI: {}"), ""},
+    };
+    struct change_input keeping = {0};
+    assert_true(in_place_keep_init(&keeping.options, "fetch"));
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const char *template = rows[i].template, *live = rows[i].live;
+        CLEANUP_FREE char *reason = reason_for_new_image(template, live, (struct change_input){0});
+        assert_string_equal(reason, rows[i].reason);
+        CLEANUP_FREE char *if_kept = reason_for_new_image(template, live, keeping);
+        assert_string_equal(if_kept, str_equal(reason, FETCHES) ? FETCHES : "");
+        CLEANUP_FREE char *without_pvc =
+            reason_for_new_image(template, live, (struct change_input){.lacks_claim = true});
+        assert_string_equal(without_pvc, "");
+    }
+}
+
 static void a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it(void **state)
 {
     (void)state;
@@ -213,6 +299,7 @@ int main(void)
         cmocka_unit_test(a_hash_or_a_restart_annotation_recreates_the_pod),
         cmocka_unit_test(a_new_image_gets_new_files_from_its_init_container),
         cmocka_unit_test(a_sidecar_gets_new_files_too),
+        cmocka_unit_test(a_new_image_gets_the_files_that_only_a_new_pod_fetches),
         cmocka_unit_test(a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it),
         cmocka_unit_test(every_reason_is_listed),
         cmocka_unit_test(any_patch_of_the_spec_leaves_service),
