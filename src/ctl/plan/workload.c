@@ -399,11 +399,11 @@ static void add_rows(struct workload *workload)
     input->wall_us = kube_client_server_us(workload->server->client);
     if (!workload->live)
         forecast_add(forecast, FORECAST_CREATE, NULL, "created");
+    else
+        input->server_minor = read_server_minor(workload);
     if (is_statefulset(workload)) {
-        if (workload->live) {
-            input->server_minor = read_server_minor(workload);
+        if (workload->live)
             workload_add_statefulset_volumes(workload);
-        }
         if (!forecast_has(forecast, FORECAST_REFUSED))
             forecast_statefulset_pods(input, forecast);
     } else {

@@ -73,7 +73,7 @@ struct forecast_input {
     const cJSON *others;         /* the other NeoSets of its order, each like `object`; NULL: unknown */
     const struct budget *budget; /* that a NeoSet names; NULL: none, or unknown */
     bool has_defaults;           /* `object` comes from the API server */
-    int server_minor;            /* for a StatefulSet that exists: 37 for Kubernetes 1.37; 0: unknown */
+    int server_minor;            /* for a workload that exists: 37 for Kubernetes 1.37; 0: unknown */
     int64_t wall_us;
     /* Sends the request and calls done with the response. Returns false instead if no response says anything
      * about the request, as when the user lacks a permission. NULL: no dry runs. */

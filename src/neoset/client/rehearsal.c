@@ -150,6 +150,7 @@ static void read_snapshot(struct rehearsal *rehearsal, const struct forecast_inp
                                          .boot_us = SEEN_AGO_US,
                                          .fresh = true,
                                          .can_dry_run = input->dry_run != NULL,
+                                         .server_minor = input->server_minor,
                                          .set = rehearsal->set,
                                          .observed = rehearsal->observed,
                                          .quotas = input->quotas,

@@ -20,6 +20,12 @@ static void answered(void *context, const struct kube_answer *response)
     controller_enqueue_all(controller);
 }
 
+bool controller_server_version_is_recent(const struct controller *controller)
+{
+    const struct server_version *version = &controller->server_version;
+    return !version->call && env_boot_us(controller->env) < version->again_boot_us;
+}
+
 void follow_server_version(struct controller *controller, const struct neoset_decision *decision)
 {
     struct server_version *version = &controller->server_version;

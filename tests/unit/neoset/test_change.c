@@ -147,7 +147,7 @@ static void a_sidecar_gets_new_files_too(void **state)
 static cJSON *with_image(const char *spec, const char *image)
 {
     CLEANUP_FREE char *members = xasprintf("spec: {%s}", spec);
-    cJSON *object = row_object(members);
+    cJSON *object = row_object("{}", members);
     json_set_str(json_path(object, "spec", "containers", NULL)->child, "image", image);
     return object;
 }
@@ -226,6 +226,39 @@ static void a_new_image_gets_the_files_that_only_a_new_pod_fetches(void **state)
     }
 }
 
+#define PROBES(startup, liveness) "startupProbe: {" startup "}, livenessProbe: {" liveness "}"
+
+static void a_liveness_probe_that_can_outrun_the_startup_probe_needs_a_new_pod(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *template;
+        bool is_outrun;
+    } rows[] = {
+        {DB(PROBES("periodSeconds: 30", "periodSeconds: 2"), ""), true},
+        {DB(PROBES("periodSeconds: 30", "initialDelaySeconds: 30"), ""), false},
+        {DB(PROBES("", ""), ""), false},
+        {DB(PROBES("", "failureThreshold: 1"), ""), true},
+        {DB(PROBES("periodSeconds: 20", ""), ""), true},
+        {DB(PROBES("periodSeconds: 19", ""), ""), false},
+        {DB(PROBES("periodSeconds: 20", "initialDelaySeconds: 1"), ""), false},
+        {DB(PROBES("", "periodSeconds: 2147483647, failureThreshold: 2147483647"), ""), false},
+        {DB("startupProbe: {periodSeconds: 30}", ""), false},
+        {DB("livenessProbe: {failureThreshold: 1}", ""), false},
+        {DB("", PROBES("periodSeconds: 30", "")), false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        CLEANUP_FREE char *reason =
+            reason_for_new_image(rows[i].template, NULL, (struct change_input){.inherits_started = true});
+        assert_string_equal(reason, rows[i].is_outrun
+                                        ? "the liveness probe could kill container db before its "
+                                          "startup probe runs (Kubernetes 1.35 to 1.37)"
+                                        : "");
+        CLEANUP_FREE char *elsewhere = reason_for_new_image(rows[i].template, NULL, (struct change_input){0});
+        assert_string_equal(elsewhere, "");
+    }
+}
+
 static void a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it(void **state)
 {
     (void)state;
@@ -300,6 +333,7 @@ int main(void)
         cmocka_unit_test(a_new_image_gets_new_files_from_its_init_container),
         cmocka_unit_test(a_sidecar_gets_new_files_too),
         cmocka_unit_test(a_new_image_gets_the_files_that_only_a_new_pod_fetches),
+        cmocka_unit_test(a_liveness_probe_that_can_outrun_the_startup_probe_needs_a_new_pod),
         cmocka_unit_test(a_readiness_gate_recreates_the_pod_unless_its_data_is_in_it),
         cmocka_unit_test(every_reason_is_listed),
         cmocka_unit_test(any_patch_of_the_spec_leaves_service),

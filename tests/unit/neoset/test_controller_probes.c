@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * When the controller asks for a readiness probe, and when it keeps the readiness gate False. */
+ * When the controller asks for a readiness probe, when it keeps the readiness gate False, and when a liveness
+ * probe makes it recreate a pod. */
 #include "controller_scene.h"
 
 #include "kube/object.h"
@@ -157,17 +158,88 @@ static void the_gate_waits_for_the_startup_probe(void **state)
     assert_false(is_ready_without_startup_probe(state, NULL));
 }
 
-static void claim_version_1_34(const struct env_sim_call *call, cJSON *body)
+static const char *claimed_minor;
+
+static void claim_version(const struct env_sim_call *call, cJSON *body)
 {
     (void)call;
     if (json_get(body, "gitVersion"))
-        json_set_str(body, "minor", "34+");
+        json_set_str(body, "minor", claimed_minor);
 }
 
 /* The simulated kubelet has the fault of 1.35 regardless, and so shows that the gate was opened. */
 static void but_not_before_kubernetes_1_35(void **state)
 {
-    assert_true(is_ready_without_startup_probe(state, claim_version_1_34));
+    claimed_minor = "34+";
+    assert_true(is_ready_without_startup_probe(state, claim_version));
+}
+
+#define PROBES(liveness)                                                                                     \
+    "\"startupProbe\":{\"tcpSocket\":{\"port\":1},\"periodSeconds\":5},"                                     \
+    "\"livenessProbe\":{\"tcpSocket\":{\"port\":1}," liveness "}"
+#define DELETIONS                                                                                            \
+    "SELECT ifnull(group_concat(name, ' '), 'none') FROM entry WHERE kind = 'intent' AND action = 'delete' " \
+    "AND name GLOB 'mysql-[01]'"
+
+/* The pods that a rollout deletes. */
+static const char *recreated_on(struct scene *scene, const char *minor, const char *image)
+{
+    claimed_minor = minor;
+    set_image(scene, image);
+    wait_for(scene, "Completed", image, 2, 120 * US_PER_S);
+    return sql(scene, DELETIONS);
+}
+
+/* The controller runs on while its cluster is upgraded. */
+static void a_quick_liveness_probe_recreates_the_pods_from_1_35_to_1_37(void **state)
+{
+    struct scene *scene = start_with(state, PROBES("\"periodSeconds\":1"));
+    sim_server_edit_responses(scene->server, claim_version);
+    assert_string_equal(recreated_on(scene, "34", "mysql:8.1"), "none");
+    pass(scene, 600 * US_PER_S);
+    assert_string_equal(recreated_on(scene, "35", "mysql:8.2"), "mysql-1 mysql-0");
+    pass(scene, 600 * US_PER_S);
+    assert_string_equal(recreated_on(scene, "37+", "mysql:8.3"), "mysql-1 mysql-0 mysql-1 mysql-0");
+    pass(scene, 600 * US_PER_S);
+    assert_string_equal(recreated_on(scene, "38", "mysql:8.4"), "mysql-1 mysql-0 mysql-1 mysql-0");
+}
+
+static void and_on_a_server_that_does_not_tell_its_version(void **state)
+{
+    struct scene *scene = start_with(state, PROBES("\"periodSeconds\":1"));
+    sim_server_edit_responses(scene->server, claim_version);
+    assert_string_equal(recreated_on(scene, "", "mysql:8.1"), "mysql-1 mysql-0");
+}
+
+static void behave(struct scene *scene, const char *behaviour)
+{
+    CLEANUP_FREE char *patch =
+        xasprintf("{\"metadata\":{\"annotations\":{\"kubesim.neo.io/behaviour\":\"%s\"}}}", behaviour);
+    merge(scene, POD, patch);
+}
+
+/* The pods that a rollout deletes if its canary exits once more after the patch. */
+static const char *recreated_after_a_kill(void **state, const char *minor)
+{
+    struct scene *scene = start_with(state, PROBES("\"initialDelaySeconds\":30"));
+    claimed_minor = minor;
+    sim_server_edit_responses(scene->server, claim_version);
+    set_image(scene, "mysql:crash");
+    pass(scene, 20 * US_PER_S);
+    behave(scene, "ok");
+    pass(scene, 600 * US_PER_S);
+    return sql(scene, DELETIONS);
+}
+
+/* A kubelet can be older than its API server. */
+static void one_kill_ends_updates_in_place_despite_a_startup_probe(void **state)
+{
+    assert_string_equal(recreated_after_a_kill(state, "38"), "mysql-0");
+}
+
+static void but_a_startup_probe_is_trusted_before_1_35(void **state)
+{
+    assert_string_equal(recreated_after_a_kill(state, "34"), "none");
 }
 
 int main(void)
@@ -186,6 +258,10 @@ int main(void)
         scene_test(a_neoset_that_is_deleted_opens_it_too),
         scene_test(the_gate_waits_for_the_startup_probe),
         scene_test(but_not_before_kubernetes_1_35),
+        scene_test(a_quick_liveness_probe_recreates_the_pods_from_1_35_to_1_37),
+        scene_test(and_on_a_server_that_does_not_tell_its_version),
+        scene_test(one_kill_ends_updates_in_place_despite_a_startup_probe),
+        scene_test(but_a_startup_probe_is_trusted_before_1_35),
     };
     return cmocka_run_group_tests_name("probes and the gate", tests, NULL, NULL);
 }

@@ -34,6 +34,7 @@ struct change_input {
     bool relies_on_foreign_gate;    /* the pod has another controller's readiness gate, which counts */
     bool is_unverified;             /* an earlier update of the pod is unfinished */
     const char *in_place_suspended; /* why this rollout restarts no more containers in place, or NULL */
+    bool inherits_started;          /* startup_is_inherited() for this cluster */
     struct resize_progress resize;  /* from resize_check() */
     /* The results of the checks in admission.h. */
     struct admission images, injection, patch, resize_admission;
@@ -41,7 +42,8 @@ struct change_input {
 
 struct pod_change {
     enum change_method method;
-    bool leaves_service; /* a container restarts, or may: the pod is taken out of service first */
+    bool leaves_service;            /* a container restarts, or may: the pod is taken out of service first */
+    bool depends_on_server_version; /* through the input's inherits_started */
     /* What to patch, so that the pod equals a new one. Its images start from the live pod's, and its labels
      * and annotations belong to the input's diff. */
     struct template_diff patch;

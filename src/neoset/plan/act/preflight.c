@@ -113,6 +113,8 @@ static bool check_pod(struct plan *plan, const struct slot *slot)
     const struct pod_change *change = &plan_next_for(plan, slot)->change;
     if (!plan_check_same_pod(plan, slot, change))
         return false;
+    if (change->depends_on_server_version && !plan_knows_server_version(plan))
+        return false;
     if (change->method == CHANGE_RECREATE)
         return plan_check_replacement(plan, slot);
     if (!plan->snapshot->can_dry_run)

@@ -140,6 +140,8 @@ bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot);
 bool plan_is_called_off(const struct plan *plan, const struct slot *slot);
 
 /* questions.c */
+/* Whether snapshot->server_minor may be acted on. If not, it is read, and another reconcile follows. */
+bool plan_knows_server_version(struct plan *plan);
 char *slot_name(const struct plan *plan, const struct slot *slot);
 /* NULL if the ordinal is not desired and has no pod. */
 const struct slot *plan_find_slot(const struct plan *plan, int ordinal);
