@@ -5,7 +5,7 @@ mounts=template.spec.containers.0.volumeMounts
 data='[{"name":"data","mountPath":"/data"}]'
 
 Given a pod that mounts the PVC orders, as its init container does
-create pvc '{"metadata":{"name":"orders"},"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}'
+create claim '{"metadata":{"name":"orders"},"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}'
 neoset db replicas=1 "$mounts=$data" 'template.spec.volumes=[{"name":"data","persistentVolumeClaim":{"claimName":"orders"}}]' \
     'template.spec.initContainers=[{"name":"chown","image":"init:v1","volumeMounts":'"$data}]"
 wait_until settled db 1

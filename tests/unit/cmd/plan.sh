@@ -68,6 +68,10 @@ deploy() {
     manifest "$1" | "$build/neosetctl" apply -f - >/dev/null 2>&1
     "$build/neoset-controller" --once --no-lease --listen none --journal "$scratch/journal.db" 2>"$scratch/said"
 }
+probed='.metadata.name = "probed" | (.spec.selector.matchLabels.app, .spec.template.metadata.labels.app) = "probed" | del(.spec.volumeClaimTemplates) |
+    main += {startupProbe: {tcpSocket: {port: 1}, periodSeconds: 2}, livenessProbe: {tcpSocket: {port: 1}, failureThreshold: 1}} | .spec.replicas = 1'
+deploy "$probed"
+is_like "a liveness probe that outruns the startup probe" "recreate: the liveness probe could kill container db *" "$(first "$probed | v2")"
 turns() { rows "$1"' | strategy.order = ["read", "primary"]' '\(.target) \(.why | sub(".*canary"; ""))'; }
 deploy "$roles"
 is_like "NeoSets in their order" "shop-read-0 |shop-primary-0 ; ordered after shop-read|" "$(turns "$roles | v2")"

@@ -178,8 +178,8 @@ static void but_not_before_kubernetes_1_35(void **state)
     "\"startupProbe\":{\"tcpSocket\":{\"port\":1},\"periodSeconds\":5},"                                     \
     "\"livenessProbe\":{\"tcpSocket\":{\"port\":1}," liveness "}"
 #define DELETIONS                                                                                            \
-    "SELECT ifnull(group_concat(name, ' '), 'none') FROM entry WHERE kind = 'intent' AND action = 'delete' " \
-    "AND name GLOB 'mysql-[01]'"
+    "SELECT ifnull(group_concat(name, ' '), 'none') FROM (SELECT name FROM entry WHERE kind = 'intent' AND " \
+    "action = 'delete' AND name GLOB 'mysql-[01]' ORDER BY seq)"
 
 /* The pods that a rollout deletes. */
 static const char *recreated_on(struct scene *scene, const char *minor, const char *image)
@@ -221,13 +221,15 @@ static void behave(struct scene *scene, const char *behaviour)
 /* The pods that a rollout deletes if its canary exits once more after the patch. */
 static const char *recreated_after_a_kill(void **state, const char *minor)
 {
-    struct scene *scene = start_with(state, PROBES("\"initialDelaySeconds\":30"));
+    struct scene *scene =
+        start_with(state, PROBES("\"initialDelaySeconds\":30") "," READINESS(",\"initialDelaySeconds\":4"));
     claimed_minor = minor;
     sim_server_edit_responses(scene->server, claim_version);
-    set_image(scene, "mysql:crash");
+    behave(scene, "crash");
+    set_image(scene, "mysql:8.1");
     pass(scene, 20 * US_PER_S);
     behave(scene, "ok");
-    pass(scene, 600 * US_PER_S);
+    wait_for(scene, "Completed", "mysql:8.1", 2, 600 * US_PER_S);
     return sql(scene, DELETIONS);
 }
 
