@@ -387,6 +387,8 @@ class Undo(Adopt):
 
 
 class Replace(Command):
+    more_changes = ("abandon", "rerun")
+
     def install(self) -> None:
         self.cluster.start_controller()
         super().install()
@@ -394,6 +396,14 @@ class Replace(Command):
 
     def arguments(self) -> list[Any]:
         return ["replace", "db-1", "--yes"]
+
+    def was_removing_mark(self) -> bool:
+        return any((step["reason"] or "").startswith("remove the note") for step in self.journal.steps())
+
+    def require_killed(self, code: int | None) -> None:
+        """The replacement has succeeded before its last write, and a failure would invite a retry that deletes the new PVC."""
+        self.stop_code = 0 if self.was_removing_mark() else 1
+        super().require_killed(code)
 
     def may_lose(self, thing: Object) -> bool:
         """For a recreated NeoSet, the rerun is a new request."""
@@ -410,11 +420,26 @@ class Replace(Command):
             self.replaced.add(uid_of(self.found_pods["db-1"]))
 
     def resume(self) -> None:
-        result = self.resume_with(self.arguments(), may_refuse=not self.wanted)
-        if result.code == 0:
+        is_done = self.stop_code == 0 and self.cluster.signal == "TERM"  # it has exited with 0, so nobody reruns it
+        if is_done:
+            self.check()
+        else:
+            is_done = self.resume_with(self.arguments(), may_refuse=not self.wanted).code == 0
+        if is_done:
             self.journal.check_closed()
-        if result.code == 0 or self.journal.outcome("replace") == "completed":
+        if is_done or self.journal.outcome("replace") == "completed":
             require(self.replaced.isdisjoint(map(uid_of, self.cluster.all(PVC).values())), "the old PVC still exists")
+
+    def then_rerun(self) -> None:
+        """On another machine, and then on the first. Once the command has removed its mark, a rerun there is a new request."""
+        self.remember()
+        is_marked = "apps.neo.io/replacing-1" in self.sets()["NeoSet"]["metadata"].get("annotations", {})
+        if is_marked or not self.was_removing_mark():
+            result = self.cluster.neosetctl(*self.arguments(), XDG_STATE_HOME=self.cluster.folder / "other")
+            require(result.code == 0, f"the rerun failed: {result.output.splitlines()[-1]}")
+            self.check()
+            self.remember()
+        self.resume()
 
     def then_abandon(self) -> None:
         """The person deletes the pod by hand. Later the template gets another class, and the pod is replaced for that."""

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/out.h"
+#include "ctl/replace/mark.h"
 #include "ctl/replace/rules.h"
 #include "ctl/session.h"
 #include "ctl/status/leader.h"
@@ -14,16 +15,16 @@ struct replace {
     struct out *out;
     const char *pod;
     char *set_name;
-    /* The UIDs of the NeoSet and of the PVCs to delete, as the operation's `from`. New PVCs have the same
-     * names, so only this keeps a rerun from deleting them too. */
+    /* The UIDs of the NeoSet and of the PVCs to delete, as in the mark and the operation's `from`. New PVCs
+     * have the same names, so only this keeps a rerun from deleting them too. */
     char *old_uids;
-    bool is_resumed;            /* old_uids is from the journal */
+    bool is_resumed;            /* old_uids is from an earlier run */
     char *last_wait;            /* printed only when it changes */
     struct buf said;            /* everything so far, to compare two previews */
     bool is_quiet;              /* nothing is printed */
     int64_t evictable_until_us; /* boot time until which a slow dry run of the eviction counts */
-    bool has_written;
-    bool others_have_data; /* the option */
+    bool has_written;           /* to a PVC or the pod */
+    bool others_have_data;      /* the option */
 
     /* The last read. */
     cJSON *object, *pods, *claims, *node, *budgets;
@@ -37,11 +38,12 @@ struct replace {
 /* read.c */
 int replace_read(struct replace *replace, struct error **err);
 void replace_forget(struct replace *replace);
-/* Sets old_uids: if may_resume, those of an unfinished replacement in the user's journal, or else the
- * current ones. */
+/* Sets old_uids: if may_resume, those of an unfinished replacement, or else the current ones. */
 int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err);
-/* What replace_find_old_uids() of a later run needs to know. The caller frees it. */
+/* What replace_find_old_uids() of a later run needs to know besides the UIDs. The caller frees it. */
 cJSON *replace_operation_detail(const struct replace *replace);
+/* The NeoSet has a mark with old_uids. */
+bool replace_is_marked(const struct replace *replace);
 const cJSON *replace_templates(const struct replace *replace);
 /* The pod's PVC of this template if it is one of old_uids, else NULL. */
 const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template);

@@ -3,6 +3,7 @@
  * Reads the cluster and the user's journal, and says how far the replacement is. */
 #include "ctl/replace/internal.h"
 
+#include "base/json_make.h"
 #include "journal/history.h"
 #include "kube/object.h"
 
@@ -85,17 +86,10 @@ static const cJSON *find_claim(const struct replace *replace, const cJSON *templ
     return kube_object_find(replace->claims, name);
 }
 
-static bool lists_uid(const char *uids, const cJSON *object)
-{
-    CLEANUP_FREE char *word = xasprintf(" %s ", kube_object_uid(object) ? kube_object_uid(object) : "-");
-    CLEANUP_FREE char *words = xasprintf("%s ", uids);
-    return strstr(words, word) != NULL;
-}
-
 const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template)
 {
     const cJSON *claim = find_claim(replace, template);
-    return claim && lists_uid(replace->old_uids, claim) ? claim : NULL;
+    return claim && replace_uids_list(replace->old_uids, claim) ? claim : NULL;
 }
 
 const cJSON *replace_claim_to_delete(const struct replace *replace)
@@ -118,26 +112,42 @@ const cJSON *replace_pod_to_evict(const struct replace *replace)
     return NULL;
 }
 
-static const struct ctl_unfinished *find_unfinished(const struct replace *replace,
-                                                    const struct ctl_journals *journals)
+static const struct ctl_unfinished *find_in_journals(const struct replace *replace,
+                                                     const struct ctl_journals *journals)
 {
     for (size_t i = 0; i < journals->count; i++) {
         const struct journal_operation_record *record = journals->items[i].record;
         /* The NeoSet's UID tells it from an earlier one of the same name. */
         if (journals->items[i].is_here && str_equal(record->kind, "replace") &&
-            str_equal(record->go_to, replace->pod) && lists_uid(record->come_from, replace->object))
+            str_equal(record->go_to, replace->pod) && replace_uids_list(record->come_from, replace->object))
             return &journals->items[i];
     }
     return NULL;
 }
 
+/* The mark of an unfinished replacement; *ret stays NULL without one. The user's journal stands in for a
+ * missing mark: version 0.13 set none, `kubectl replace` removes it, and `neosetctl continue` here still
+ * advises a rerun after another machine has finished. */
+static int read_unfinished(const struct replace *replace, cJSON **ret, struct error **err)
+{
+    *ret = replace_mark_read(replace->object, replace->pod);
+    if (*ret)
+        return 0;
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    int r = ctl_journals_read(replace->server, &journals, err);
+    const struct ctl_unfinished *unfinished = find_in_journals(replace, &journals);
+    if (unfinished)
+        *ret = json_make("{%s: %s, %s: %p}", MARK_UIDS, unfinished->record->come_from, HISTORY_TEMPLATES,
+                         json_copy(json_get(unfinished->evidence.detail, HISTORY_TEMPLATES)));
+    return r;
+}
+
 /* Whether a PVC that appeared after the interrupted replacement must be replaced as well. That is so if
  * another run has deleted it, or the template has changed since it was created. */
-static bool needs_replacing_again(const struct replace *replace, const struct ctl_unfinished *unfinished,
-                                  const cJSON *claim, const cJSON *template)
+static bool needs_replacing_again(const struct replace *replace, const cJSON *unfinished, const cJSON *claim,
+                                  const cJSON *template)
 {
-    const char *earlier =
-        json_path_str(unfinished->evidence.detail, HISTORY_TEMPLATES, kube_object_name(template), NULL);
+    const char *earlier = json_path_str(unfinished, HISTORY_TEMPLATES, kube_object_name(template), NULL);
     return kube_object_is_deleting(claim) || replacement_is_due(&replace->set, claim, template, earlier);
 }
 
@@ -154,11 +164,9 @@ cJSON *replace_operation_detail(const struct replace *replace)
 
 int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err)
 {
-    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
-    int r = may_resume ? ctl_journals_read(replace->server, &journals, err) : 0;
-    const struct ctl_unfinished *unfinished = find_unfinished(replace, &journals);
-    if (unfinished)
-        str_replace(&replace->old_uids, unfinished->record->come_from);
+    CLEANUP_JSON cJSON *unfinished = NULL;
+    int r = may_resume ? read_unfinished(replace, &unfinished, err) : 0;
+    str_replace(&replace->old_uids, json_str(unfinished, MARK_UIDS));
     struct buf uids = BUF_INIT(SIZE_MAX);
     buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
     bool is_stale = false;
@@ -167,7 +175,7 @@ int replace_find_old_uids(struct replace *replace, bool may_resume, struct error
         const cJSON *claim = find_claim(replace, template);
         if (kube_object_uid(claim))
             buf_addf(&uids, " %s", kube_object_uid(claim));
-        is_stale = is_stale || (unfinished && claim && !lists_uid(replace->old_uids, claim) &&
+        is_stale = is_stale || (unfinished && claim && !replace_uids_list(replace->old_uids, claim) &&
                                 needs_replacing_again(replace, unfinished, claim, template));
     }
     CLEANUP_FREE char *current = buf_take(&uids);
@@ -175,4 +183,10 @@ int replace_find_old_uids(struct replace *replace, bool may_resume, struct error
     if (!replace->is_resumed)
         str_replace(&replace->old_uids, current);
     return r;
+}
+
+bool replace_is_marked(const struct replace *replace)
+{
+    CLEANUP_JSON cJSON *mark = replace_mark_read(replace->object, replace->pod);
+    return str_equal(json_str(mark, MARK_UIDS), replace->old_uids);
 }

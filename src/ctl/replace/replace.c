@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The PVCs are deleted first. Kubernetes keeps them while the pod runs, and the controller recreates no pod
- * on a terminating PVC, so the new pod cannot get the old volumes. Every write follows a new read, and
- * passes every check again: a failover may make the pod the primary at any time. */
+ * The NeoSet is marked (mark.h), and then the PVCs are deleted before the pod. Kubernetes keeps them while
+ * the pod runs, and the controller recreates no pod on a terminating PVC, so the new pod cannot get the old
+ * volumes. Every write follows a new read, and passes every check again: a failover may make the pod the
+ * primary at any time. */
 #include "ctl/replace/replace.h"
 
 #include "base/time_text.h"
@@ -67,20 +68,17 @@ static void say_wait(struct replace *replace, const char *text)
 
 /* --- writing -------------------------------------------------------------------------------------------- */
 
-static int submit(struct replace *replace, enum step_kind kind, enum kube_resource resource,
-                  const cJSON *object, struct error **err)
+/* Sends the request as a step of the replacement, for the object as it was read. Takes ownership of it. */
+static int send_step(struct replace *replace, struct step_request *request, const cJSON *object,
+                     bool *ret_again, struct error **err)
 {
-    bool evicts = kind == STEP_EVICT, is_pod = resource == KUBE_POD;
-    const char *name = kube_object_name(object);
-    if (!kube_object_uid(object) || !preconditions_version_is_real(kube_object_version(object)))
-        return error_set(err, ERROR_FAILED, "the API server returned %s without a UID or version", name);
-    struct step_request *request = step_request_make(kind, resource, replace->server->namespace, name);
-    request->subresource = evicts ? xstrdup("eviction") : NULL;
+    if (!kube_object_uid(object) || !preconditions_version_is_real(kube_object_version(object))) {
+        step_request_free(request);
+        return error_set(err, ERROR_FAILED, "the API server returned %s without a UID or version",
+                         kube_object_name(object));
+    }
     request->uid = xstrdup(kube_object_uid(object));
     request->version = xstrdup(kube_object_version(object));
-    request->fingerprint = xstrdup(OPERATION);
-    request->reason = is_pod ? xasprintf("%s %s, so that it gets new PVCs", evicts ? "evict" : "delete", name)
-                             : xasprintf("delete PVC %s, so that %s gets a new one", name, replace->pod);
     request->operation_kind = xstrdup(OPERATION);
     request->operation_resource = KUBE_NEOSET;
     request->operation_namespace = xstrdup(replace->server->namespace);
@@ -88,13 +86,72 @@ static int submit(struct replace *replace, enum step_kind kind, enum kube_resour
     request->operation_detail = replace_operation_detail(replace);
     request->come_from = xstrdup(replace->old_uids);
     request->go_to = xstrdup(replace->pod);
+    return ctl_session_step(&replace->session, request, ret_again, err);
+}
+
+static int submit(struct replace *replace, enum step_kind kind, enum kube_resource resource,
+                  const cJSON *object, struct error **err)
+{
+    bool evicts = kind == STEP_EVICT, is_pod = resource == KUBE_POD;
+    const char *name = kube_object_name(object);
+    struct step_request *request = step_request_make(kind, resource, replace->server->namespace, name);
+    request->subresource = evicts ? xstrdup("eviction") : NULL;
+    request->fingerprint = xstrdup(OPERATION);
+    request->reason = is_pod ? xasprintf("%s %s, so that it gets new PVCs", evicts ? "evict" : "delete", name)
+                             : xasprintf("delete PVC %s, so that %s gets a new one", name, replace->pod);
     bool again = false;
-    int r = ctl_session_step(&replace->session, request, &again, err);
+    int r = send_step(replace, request, object, &again, err);
     replace->has_written |= replace->session.is_in_doubt || (r == 0 && !again);
     if (r == 0 && !again)
         replace_say(replace, "%s/%s %s", is_pod ? "pod" : "persistentvolumeclaim", name,
                     evicts ? "evicted" : "deleted");
     return r;
+}
+
+/* Sets the mark, or removes it if mark is NULL. */
+static int write_mark(struct replace *replace, const cJSON *mark, bool *ret_again, struct error **err)
+{
+    struct step_request *request =
+        step_request_make(STEP_PATCH_METADATA, KUBE_NEOSET, replace->server->namespace, replace->set_name);
+    request->body = replace_mark_patch(replace->pod, mark);
+    request->fingerprint = xasprintf("%s/%s", mark ? "mark" : "unmark", replace->pod);
+    request->reason = xasprintf("%s the note of the old PVCs of %s", mark ? "add" : "remove", replace->pod);
+    return send_step(replace, request, replace->object, ret_again, err);
+}
+
+static int set_mark(struct replace *replace, struct error **err)
+{
+    CLEANUP_JSON cJSON *mark = replace_operation_detail(replace);
+    json_add_str(mark, MARK_UIDS, replace->old_uids);
+    bool again = false;
+    return write_mark(replace, mark, &again, err);
+}
+
+static int remove_mark(struct replace *replace, struct error **err)
+{
+    int r = 0;
+    for (bool again = true; r == 0 && again;) {
+        json_delete(STEAL(replace->object));
+        r = ctl_get_set(replace->server, replace->set_name, &replace->object, err);
+        again = false;
+        if (r == 0 && replace_is_marked(replace))
+            r = write_mark(replace, NULL, &again, err);
+    }
+    return r;
+}
+
+/* The failure does not fail the command. The mark may be gone after all, and a retry would then delete the
+ * new PVCs. */
+static void remove_mark_or_warn(struct replace *replace)
+{
+    CLEANUP_ERROR struct error *own = NULL;
+    if (remove_mark(replace, &own) == 0)
+        return;
+    CLEANUP_FREE char *warning =
+        xasprintf("NeoSet %s may still show the replacement of %s as unfinished, so that the next one would "
+                  "only resume it. Run `neosetctl continue --cancel %s -n %s`. The cause: %s",
+                  replace->set_name, replace->pod, replace->pod, replace->server->namespace, error_text(own));
+    warnings_print(&replace->server->warnings, warning);
 }
 
 /* An eviction that fails its precondition has used up a disruption of the PodDisruptionBudget for two
@@ -140,6 +197,8 @@ static int settle(struct replace *replace, struct error **err)
 {
     const char *namespace = replace->server->namespace;
     int r = ctl_session_settle(&replace->session, &(struct kube_ref){KUBE_POD, namespace, replace->pod}, err);
+    if (r == 0)
+        r = ctl_session_settle(&replace->session, &replace->session.object, err);
     const cJSON *template = NULL;
     cJSON_ArrayForEach (template, replace_templates(replace)) {
         CLEANUP_FREE char *name = replacement_claim_name(template, replace->pod);
@@ -151,14 +210,30 @@ static int settle(struct replace *replace, struct error **err)
 
 /* --- waiting -------------------------------------------------------------------------------------------- */
 
-static char *awaited(const struct replace *replace)
+static const cJSON *first_old_claim(const struct replace *replace)
 {
     const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace)) {
-        const cJSON *old = replace_old_claim(replace, template);
-        if (old)
-            return xasprintf("the old PVC %s is terminating", kube_object_name(old));
-    }
+    cJSON_ArrayForEach (template, replace_templates(replace))
+        if (replace_old_claim(replace, template))
+            return replace_old_claim(replace, template);
+    return NULL;
+}
+
+/* A run that only waits for the new pod leaves another mark alone, because that of a later run with --again
+ * has the PVCs that are old by now. */
+static bool needs_mark(const struct replace *replace)
+{
+    if (first_old_claim(replace))
+        return !replace_is_marked(replace);
+    CLEANUP_JSON cJSON *mark = replace_mark_read(replace->object, replace->pod);
+    return !mark;
+}
+
+static char *awaited(const struct replace *replace)
+{
+    const cJSON *old = first_old_claim(replace);
+    if (old)
+        return xasprintf("the old PVC %s is terminating", kube_object_name(old));
     const char *why = replacement_unavailable(&replace->seen);
     return why ? xasprintf("%s %s", replace->pod, why) : NULL;
 }
@@ -191,7 +266,9 @@ static int drive(struct replace *replace, struct error **err)
         if (!wait && was_available)
             return 0;
         was_available = !wait;
-        if (replace_claim_to_delete(replace)) {
+        if (wait && needs_mark(replace)) {
+            r = set_mark(replace, err);
+        } else if (replace_claim_to_delete(replace)) {
             r = submit(replace, STEP_DELETE, KUBE_CLAIM, replace_claim_to_delete(replace), err);
         } else if (replace_pod_to_evict(replace)) {
             /* The PVCs are listed before the pods. So a pod that has just appeared may already have the new
@@ -218,21 +295,31 @@ static bool has_terminating_claim(const struct replace *replace)
     return false;
 }
 
+/* The steps would otherwise join an unfinished operation that lists other PVCs. */
+static void supersede_other_operation(struct replace *replace)
+{
+    const struct kube_ref *set = &replace->session.object;
+    const struct journal_open_operation *open = ctl_session_operation(&replace->session, OPERATION);
+    if (open && !(replace->is_resumed && str_equal(open->come_from, replace->old_uids)))
+        gateway_end_operation(replace->session.gateway, OPERATION, set->resource, set->namespace, set->name,
+                              "superseded", "replaced");
+}
+
 static int carry_out(struct replace *replace, struct ctl_limit limit, struct error **err)
 {
     struct kube_ref set = {KUBE_NEOSET, replace->server->namespace, replace->set_name};
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_session_open(&replace->session, replace->server, &set, limit, &own);
-    /* The steps would otherwise join an unfinished operation, which lists other PVCs. */
-    if (r == 0 && !replace->is_resumed)
-        gateway_end_operation(replace->session.gateway, OPERATION, set.resource, set.namespace, set.name,
-                              "superseded", "replaced");
-    if (r == 0)
+    if (r == 0) {
+        supersede_other_operation(replace);
         r = drive(replace, &own);
+    }
     bool is_refusal = r == -ERROR_REFUSED || r == -ERROR_FORBIDDEN || r == -ERROR_INVALID;
     bool is_half_done = replace->has_written || has_terminating_claim(replace);
-    /* Without an outcome the operation stays open, so that a rerun can tell the old PVCs from new ones. */
-    const char *failure = is_refusal && !is_half_done ? "failed" : NULL;
+    /* Once anything may be deleted, the mark and the open operation stay for a rerun. */
+    const char *failure = is_refusal && !is_half_done && !replace->is_resumed ? "failed" : NULL;
+    if (r == 0 || (failure && replace->session.has_applied))
+        remove_mark_or_warn(replace);
     ctl_session_close(&replace->session, OPERATION, r == 0 ? "completed" : failure,
                       r == 0 ? NULL : error_text(own));
     if (r == 0) {

@@ -5,21 +5,31 @@
 #include "ctl/replace/replace.h"
 
 #include "command_table.h"
+#include "ctl/continue/continue.h"
 #include "ctl/write.h"
 
 #define TEMPLATES(data, log)                                                                                 \
     "volumeClaimTemplates: [" CLAIM_TEMPLATE("data", data) ", " CLAIM_TEMPLATE("log", log) "]"
 #define CREATE_DB CREATE_NEOSET "spec: {replicas: 2, " SET_SPEC ", " TEMPLATES("std", "std") "};"
-static int replace_or_pause(struct ctl_server *server, const struct options *options, int64_t limit_us,
-                            struct out *out, struct error **err)
+
+static void say(void *out, const char *sentence)
+{
+    out_say(out, sentence);
+}
+
+static int run_command(struct ctl_server *server, const struct options *options, int64_t limit_us,
+                       struct out *out, struct error **err)
 {
     enum ctl_written written = CTL_ALREADY;
-    return str_equal(option_command_name(options), "pause")
-               ? ctl_write_pause(server, "db", true, &written, err)
-               : ctl_replace(server, options, limit_us, out, err);
+    if (str_equal(option_command_name(options), "pause"))
+        return ctl_write_pause(server, "db", true, &written, err);
+    if (str_equal(option_command_name(options), "continue"))
+        return ctl_continue(&(struct ctl_continue){server, options, out, &(struct sheet_look){0}, say, out},
+                            err);
+    return ctl_replace(server, options, limit_us, out, err);
 }
-static const struct table table = {replace_or_pause,
-                                   "create class/std provisioner: x;" CREATE_DB "controller on; wait 10"};
+#define SETUP "create class/std provisioner: x;" CREATE_DB "controller on; wait 10"
+static const struct table table = {run_command, SETUP};
 
 #define REPLACE "run replace db-1 --yes"
 #define BRIEFLY REPLACE " --timeout 10"
@@ -29,7 +39,9 @@ static const struct table table = {replace_or_pause,
 #define DATA "delete pvc/data-db-1; "
 #define LOG "delete pvc/log-db-1; "
 #define EVICT "evict pod/db-1; "
-#define ALL DATA LOG EVICT
+#define MARK "patch neoset; "
+#define UNMARK MARK
+#define ALL MARK DATA LOG EVICT UNMARK
 #define HALF_DONE "A PVC of db-1 is already deleted|journal: open."
 
 static void only_the_pod_and_its_pvcs_are_deleted(void **state)
@@ -43,7 +55,8 @@ static void only_the_pod_and_its_pvcs_are_deleted(void **state)
         {"run replace pod/db-1 --dry-run", DONE, "",
          "delete   PVC log-db-1*nothing was written (--dry-run)|!journal"},
         {REPLACE "; show journal", DONE, ALL,
-         "reasons: delete PVC data-db-1, *; evict db-1, so that it gets new PVCs\n"},
+         "reasons: add the note *; delete PVC data-db-1, *; evict db-1, so that it gets new PVCs; remove the "
+         "note of the old PVCs of db-1\n"},
         {REPLACE " --dry-run", DONE, "", "nothing was written"},
         {"run replace db --yes", ERROR_USAGE, "", "takes one pod"},
         {"run replace neoset/db-1 --yes", ERROR_USAGE, "", "takes one pod"},
@@ -60,20 +73,20 @@ static void only_the_pod_and_its_pvcs_are_deleted(void **state)
         {"controller off; delete pod/db-1; delete pvc/data-db-1; delete pvc/log-db-1; wait 5;" REPLACE,
          REFUSED, "", "has no PVC to delete"},
         /* A pod that is missing, terminating or without a node keeps no PVC. */
-        {"controller off; delete pod/db-1; delete pvc/data-db-1; wait 5;" BRIEFLY, TIMED_OUT, LOG,
+        {"controller off; delete pod/db-1; delete pvc/data-db-1; wait 5;" BRIEFLY, TIMED_OUT, MARK LOG,
          "timed out: db-1 does not exist"},
-        {HOLD("pod/db-1") "; delete pod/db-1;" BRIEFLY, TIMED_OUT, DATA LOG, "timed out: "},
-        {"from list pod: respond spec: {nodeName: ''};" BRIEFLY, TIMED_OUT, DATA LOG,
+        {HOLD("pod/db-1") "; delete pod/db-1;" BRIEFLY, TIMED_OUT, MARK DATA LOG, "timed out: "},
+        {"from list pod: respond spec: {nodeName: ''};" BRIEFLY, TIMED_OUT, MARK DATA LOG,
          "timed out: the old PVC|!waiting*waiting"},
-        {"from list pvc: respond metadata: {resourceVersion: '0'};" REPLACE, FAILED, "",
+        {"from list pvc: respond metadata: {resourceVersion: '0'};" REPLACE, FAILED, MARK,
          "without a UID or version"},
         {"from list pod: respond metadata: {uid: null}; from get pod*: respond metadata: {uid: "
          "null};" REPLACE,
-         FAILED, DATA LOG, "without a UID"},
+         FAILED, MARK DATA LOG, "without a UID"},
         {"from list pvc: respond metadata: {uid: null};" REPLACE, REFUSED, "", "has no PVC to delete"},
         {"from get neoset: respond spec: {volumeClaimTemplates: [" CLAIM_TEMPLATE(
              "data", "std") ", {}]}; at delete*: reject 403;" REPLACE,
-         ERROR_FORBIDDEN, "delete pvc/data-db-1 403; ", ""},
+         ERROR_FORBIDDEN, MARK "delete pvc/data-db-1 403; " UNMARK, ""},
         {"from get neoset: respond metadata: {uid: null};" REPLACE, REFUSED, "", "does not belong"},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
@@ -131,7 +144,8 @@ static void nothing_is_deleted_that_cannot_be_recreated(void **state)
         {"at dry evict*: reject 409;" PREVIEW, DONE, "", ""},
         {"from dry evict*: reject 500 more than one PodDisruptionBudget;" REPLACE, REFUSED, "",
          "more than one"},
-        {"delete pvc/data-db-1; delete pvc/log-db-1; at dry evict*: reject 429;" REPLACE, DONE, EVICT, ""},
+        {"delete pvc/data-db-1; delete pvc/log-db-1; at dry evict*: reject 429;" REPLACE, DONE,
+         MARK EVICT UNMARK, ""},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
 }
@@ -153,7 +167,8 @@ static void only_the_pods_name_confirms_what_was_shown(void **state)
         {AT_THE_PROMPT("delete class/std"), REFUSED, "", "there is no StorageClass std"},
         {AT_THE_PROMPT("delete neoset"), ERROR_NOT_FOUND, "", "no NeoSet db"},
         {AT_THE_PROMPT(STOP_PROVISIONING), REFUSED, "", "what was shown has changed"},
-        {"delete pvc/log-db-1;" AT_THE_PROMPT(STOP_PROVISIONING) " --timeout 1", TIMED_OUT, DATA EVICT, ""},
+        {"delete pvc/log-db-1;" AT_THE_PROMPT(STOP_PROVISIONING) " --timeout 1", TIMED_OUT, MARK DATA EVICT,
+         ""},
         {"delete pvc/data-db-1; delete pvc/log-db-1;" ASK, REFUSED, "", "confirm with --yes"},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
@@ -172,33 +187,36 @@ static void each_write_passes_the_checks_again(void **state)
     static const struct row rows[] = {
         {WITH_PRIMARY "at dry evict*: " FAILOVER ";" REPLACE, REFUSED, "",
          "labelled as the primary|!already deleted"},
-        {WITH_PRIMARY "at delete pvc/data*: " FAILOVER ";" REPLACE, FAILED, DATA,
+        {WITH_PRIMARY "at delete pvc/data*: " FAILOVER ";" REPLACE, FAILED, MARK DATA,
          "labelled as the primary|" HALF_DONE},
-        {WITH_PRIMARY "at delete pvc/log*: " FAILOVER ";" REPLACE, FAILED, DATA LOG,
+        {WITH_PRIMARY "at delete pvc/log*: " FAILOVER ";" REPLACE, FAILED, MARK DATA LOG,
          "labelled as the primary|" HALF_DONE},
-        {WITH_PRIMARY "at get pod/db-1: " FAILOVER ";" REPLACE, FAILED, DATA LOG, "labelled as the primary"},
-        {WITH_PRIMARY "at evict*: " FAILOVER ";" REPLACE, FAILED, DATA LOG "evict pod/db-1 409; ",
+        {WITH_PRIMARY "at get pod/db-1: " FAILOVER ";" REPLACE, FAILED, MARK DATA LOG,
+         "labelled as the primary"},
+        {WITH_PRIMARY "at evict*: " FAILOVER ";" REPLACE, FAILED, MARK DATA LOG "evict pod/db-1 409; ",
          "labelled as the primary|!evicted\n"},
         {"at delete pvc/data*: patch pvc/data-db-1 metadata: {labels: {app: web}};" REPLACE, REFUSED,
-         "delete pvc/data-db-1 409; ", "!already deleted|!data-db-1 deleted|journal: failed."},
+         MARK "delete pvc/data-db-1 409; " UNMARK, "!already deleted|!data-db-1 deleted|journal: failed."},
         {"at get pod/db-1: respond metadata: {uid: other};" REPLACE, DONE, ALL, ""},
         {"at get pod/db-1: " TOUCH("pod/db-1") ";" REPLACE, DONE, ALL, ""},
-        {"at get pod/db-1: delete pod/db-1 gracePeriodSeconds: 0;" REPLACE, DONE, DATA LOG, "with new PVCs"},
+        {"at get pod/db-1: delete pod/db-1 gracePeriodSeconds: 0;" REPLACE, DONE, MARK DATA LOG UNMARK,
+         "with new PVCs"},
         {"at get pod/db-1: reject 404;" REPLACE, DONE, ALL, ""},
         /* The old PVCs are listed, and then the new pod. */
         {"at evict* > list pvc: delay 20000;" REPLACE, DONE, ALL, "3 pods and PVCs"},
         {"at evict*: " RELABEL ";" REPLACE, DONE, ALL, ""},
         /* The checks last for five seconds. */
         {"at " LAST_DRY_RUN ": delay 4900 & " RELABEL ";" REPLACE, DONE, ALL, ""},
-        {"at " LAST_DRY_RUN ": delay 5000 & " RELABEL ";" REPLACE, FAILED, DATA LOG,
+        {"at " LAST_DRY_RUN ": delay 5000 & " RELABEL ";" REPLACE, FAILED, MARK DATA LOG,
          "lacks the NeoSet's labels"},
-        {"at get pod/db-1: delay 5000 & " RELABEL ";" REPLACE, FAILED, DATA LOG, "lacks the NeoSet's labels"},
+        {"at get pod/db-1: delay 5000 & " RELABEL ";" REPLACE, FAILED, MARK DATA LOG,
+         "lacks the NeoSet's labels"},
         {"from dry evict*: delay 6000;" REPLACE, DONE, ALL, ""},
-        {"at get pod/db-1: delay 6000; at get pod/db-1 > dry evict*: reject 403;" REPLACE, FAILED, DATA LOG,
-         "cannot be evicted"},
+        {"at get pod/db-1: delay 6000; at get pod/db-1 > dry evict*: reject 403;" REPLACE, FAILED,
+         MARK DATA LOG, "cannot be evicted"},
         {"at " LAST_DRY_RUN
          ": delay 6000; at evict*: " TOUCH("pod/db-1") "; at evict* > dry evict*: reject 403;" REPLACE,
-         FAILED, DATA LOG "evict pod/db-1 409; ", "cannot be evicted"},
+         FAILED, MARK DATA LOG "evict pod/db-1 409; ", "cannot be evicted"},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
 }
@@ -213,14 +231,16 @@ static void a_pod_disruption_budget_is_respected(void **state)
     (void)state;
     static const struct row rows[] = {
         {PDB(2) "; wait 1;" REPLACE, REFUSED, "", "the dry run of the eviction failed"},
-        {"at delete pvc/data*: " PDB(2) ";" BRIEFLY, TIMED_OUT, DATA LOG, "timed out: *disruption budget"},
+        {"at delete pvc/data*: " PDB(2) ";" BRIEFLY, TIMED_OUT, MARK DATA LOG,
+         "timed out: *disruption budget"},
         {"at " LAST_DRY_RUN ": reject 409;" REPLACE, DONE, ALL, "waiting: *rejected by the test"},
         {TWO_OF_FIVE_DOWN REPLACE, REFUSED, "", "--others-have-data"},
-        {TWO_OF_FIVE_DOWN REPLACE " --others-have-data; show journal", DONE, DATA LOG "delete pod/db-1; ",
+        {TWO_OF_FIVE_DOWN REPLACE " --others-have-data; show journal", DONE,
+         MARK DATA LOG "delete pod/db-1; " UNMARK,
          "counts as down already|pod/db-1 deleted|; delete db-1, so that"},
         /* The pod may have recovered since it was checked. */
         {TWO_OF_FIVE_DOWN "at get pod/db-1: " TOUCH("pod/db-1") ";" REPLACE " --others-have-data", DONE,
-         DATA LOG "delete pod/db-1 409; delete pod/db-1; ", ""},
+         MARK DATA LOG "delete pod/db-1 409; delete pod/db-1; " UNMARK, ""},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
 }
@@ -229,40 +249,58 @@ static void a_failure_says_whether_data_is_deleted(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {"at delete*: reject 403;" REPLACE, ERROR_FORBIDDEN, "delete pvc/data-db-1 403; ",
+        {"at delete*: reject 403;" REPLACE, ERROR_FORBIDDEN, MARK "delete pvc/data-db-1 403; " UNMARK,
          "!already deleted|!data-db-1 deleted|journal: failed."},
-        {"at delete*: reject 422;" REPLACE "; show journal", ERROR_INVALID, "delete pvc/data-db-1 422; ",
-         "journal: failed.|reasons: *422"},
-        {"at delete pvc/log*: reject 403;" REPLACE, FAILED, DATA "delete pvc/log-db-1 403; ", HALF_DONE},
-        {"at delete* > list pvc: reject 403;" REPLACE, FAILED, DATA, HALF_DONE},
+        {"at delete*: reject 422;" REPLACE "; show journal", ERROR_INVALID,
+         MARK "delete pvc/data-db-1 422; " UNMARK, "journal: failed.|reasons: *422"},
+        {"at delete pvc/log*: reject 403;" REPLACE, FAILED, MARK DATA "delete pvc/log-db-1 403; ", HALF_DONE},
+        {"at delete* > list pvc: reject 403;" REPLACE, FAILED, MARK DATA, HALF_DONE},
         {"delete pvc/log-db-1; at delete*: reject 403;" REPLACE, ERROR_FORBIDDEN,
-         "delete pvc/data-db-1 403; ", HALF_DONE},
-        {"at delete*: lose response; at delete* > list pvc: reject 403;" REPLACE, FAILED, DATA, HALF_DONE},
-        {"at delete*: delay 1500;" REPLACE " --timeout 1", TIMED_OUT, DATA,
+         MARK "delete pvc/data-db-1 403; ", HALF_DONE},
+        {"at delete*: lose response; at delete* > list pvc: reject 403;" REPLACE, FAILED, MARK DATA,
+         HALF_DONE},
+        {"at delete*: delay 1500;" REPLACE " --timeout 1", TIMED_OUT, MARK DATA,
          "not yet known|!nothing was written"},
         {"at delete*: delete pvc/data-db-1; at delete* > list pvc: reject 403;" REPLACE, FAILED,
-         "delete pvc/data-db-1 409; ", HALF_DONE},
-        {"at delete*: lose request;" REPLACE " --timeout 1", TIMED_OUT, "", "not yet known|journal: open."},
+         MARK "delete pvc/data-db-1 409; ", HALF_DONE},
+        {"at delete*: lose request;" REPLACE " --timeout 1", TIMED_OUT, MARK, "not yet known|journal: open."},
         {"at delete*: " TOUCH("pvc/data-db-1") "; at delete* > list pod: interrupt;" REPLACE, TIMED_OUT,
-         "delete pvc/data-db-1 409; ", "nothing was written|journal: open."},
-        {"at delete* > list pod: interrupt;" REPLACE, TIMED_OUT, DATA,
+         MARK "delete pvc/data-db-1 409; ", "the earlier changes remain|journal: open."},
+        {"at delete* > list pod: interrupt;" REPLACE, TIMED_OUT, MARK DATA,
          "interrupted*rerun this command to resume|!already deleted"},
-        {"at get pod/db-1: interrupt & delay 6000;" REPLACE, TIMED_OUT, DATA LOG,
+        {"at get pod/db-1: interrupt & delay 6000;" REPLACE, TIMED_OUT, MARK DATA LOG,
          "interrupted. See*rerun this command to resume"},
         {"delete pvc/data-db-1; delete pvc/log-db-1; at get pod/db-1: interrupt & delay 6000;" REPLACE,
-         TIMED_OUT, "", "interrupted: nothing was written"},
+         TIMED_OUT, MARK, "interrupted: the earlier changes remain"},
+        {"at patch*: reject 403;" REPLACE, ERROR_FORBIDDEN, "patch neoset 403; ",
+         "!already deleted|journal: failed."},
+        {"at patch* > get neoset: reject 403;" REPLACE "; show neoset", ERROR_FORBIDDEN, MARK UNMARK,
+         "journal: failed.|!replacing-1"},
+        {"at get neoset > get neoset: reject 403;" REPLACE, ERROR_FORBIDDEN, "", "!Warning"},
+        {"at patch*: " TOUCH("neoset") ";" REPLACE, DONE, "patch neoset 409; " ALL, ""},
+        {"at patch* > patch*: " TOUCH("neoset") ";" REPLACE "; show neoset", DONE,
+         MARK DATA LOG EVICT "patch neoset 409; " UNMARK, "!replacing-1"},
+        /* A failure would make a CI job try again. */
+        {"at patch* > patch*: reject 403;" REPLACE, DONE, MARK DATA LOG EVICT "patch neoset 403; ",
+         "with new PVCs|Warning: *continue --cancel db-1 -n default"},
+        {"at delete*: reject 403; at delete* > get neoset: reject 403;" REPLACE, ERROR_FORBIDDEN,
+         MARK "delete pvc/data-db-1 403; ", "Warning: *continue --cancel"},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
     static const char *const needed[] = {"get neoset", "list pvc", "list pod", "get pod", "dry create pvc",
                                          "dry evict",  "delete",   "evict",    NULL};
-    reject_each_request(&table, REPLACE, needed, "completed.\n3 pods and PVCs");
+    /* A first run would take its mark back after the rejection, as the rows above show. */
+    static const struct table marked = {run_command, SETUP "; at patch* > list pod: kill;" REPLACE};
+    reject_each_request(&marked, REPLACE, needed, "completed.\n3 pods and PVCs");
 }
 
 #define KILLED_AT(request) "at " request ": kill;" REPLACE ";"
 /* The pod is back with new PVCs, and the journal's operation is open. */
 #define UNFINISHED KILLED_AT("evict* > list pod") "wait 20;"
+/* As version 0.13 left a replacement, or `kubectl replace` of the NeoSet does. */
+#define DROP_MARK "patch neoset metadata: {annotations: {apps.neo.io/replacing-1: null}};"
 #define KEEPS_THEM                                                                                           \
-    DONE, "",                                                                                                \
+    DONE, UNMARK,                                                                                            \
         "Nothing is left to delete. To delete its new PVCs too|the PVCs of the earlier "                     \
         "replacement|journal: completed."
 #define DELETES_THEM DONE, ALL, "with new PVCs|journal: superseded completed."
@@ -273,7 +311,7 @@ static void a_rerun_deletes_new_pvcs_only_as_the_manual_says(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {KILLED_AT("delete* > list pod") REPLACE, DONE, LOG EVICT,
+        {KILLED_AT("delete* > list pod") "wait 5;" REPLACE, DONE, LOG EVICT UNMARK,
          "terminating already|with new PVCs|journal: completed."},
         {KILLED_AT("delete* > list pod") RELABEL ";" REPLACE, REFUSED, "", "lacks the NeoSet's labels"},
         {KILLED_AT("delete* > list pod") ASK, REFUSED, "", "confirm with --yes"},
@@ -283,29 +321,86 @@ static void a_rerun_deletes_new_pvcs_only_as_the_manual_says(void **state)
         {UNFINISHED REPLACE " --again", DELETES_THEM},
         {UNFINISHED NEW_CLASS("fast", "std") REPLACE, DELETES_THEM},
         {UNFINISHED NEW_CLASS("std", "fast") REPLACE, DELETES_THEM},
-        {UNFINISHED "delete pvc/data-db-1;" REPLACE, DONE, LOG EVICT, "journal: superseded completed."},
-        {UNFINISHED "home second;" REPLACE, DONE, ALL, "journal: completed."},
+        {UNFINISHED "delete pvc/data-db-1;" REPLACE, DONE, MARK LOG EVICT UNMARK,
+         "journal: superseded completed."},
         {UNFINISHED "run replace db-0 --yes", DONE,
-         "delete pvc/data-db-0; delete pvc/log-db-0; evict pod/db-0; ", ""},
+         MARK "delete pvc/data-db-0; delete pvc/log-db-0; evict pod/db-0; " UNMARK, ""},
         {UNFINISHED "delete neoset; wait 10;" CREATE_DB "wait 10;" REPLACE, DELETES_THEM},
-        {UNFINISHED "from get */kube-system: respond metadata: {uid: other};" REPLACE, DONE, ALL,
+        {UNFINISHED DROP_MARK "from get */kube-system: respond metadata: {uid: other};" REPLACE, DONE, ALL,
          "journal: open."},
         {"at patch*: lose request & kill; run pause db;" REPLACE " --dry-run", DONE, "",
          "delete   PVC|journal: open."},
-        {REPLACE ";" REPLACE, DONE, ALL, "journal: completed completed."},
+        {REPLACE "; wait 5;" REPLACE, DONE, ALL, "journal: completed completed."},
         {"controller off;" UNFINISHED BRIEFLY, TIMED_OUT, "",
          "Resuming|timed out: db-1 does not exist*to resume"},
-        {KILLED_AT("evict*") "home second;" ASK, DONE, "", "Nothing is left to delete.\n|with new PVCs"},
+        {KILLED_AT("evict*") "home second;" ASK, DONE, UNMARK,
+         "Nothing is left to delete.\n|the earlier replacement"},
         /* Only the second read in a row shows that the new pod owes no hook. */
         {UNFINISHED "from review* > list pod > list pod: respond status: {conditions: []};" BRIEFLY,
          TIMED_OUT, "", "db-1 is not Ready"},
         /* A killed command's write may still arrive, so it is blocked before anything else. */
-        {"at delete*: lose request & kill;" REPLACE ";" REPLACE, DONE, "patch pvc/data-db-1; " ALL,
-         "journal: completed."},
-        {"at evict*: lose request & kill;" REPLACE ";" REPLACE, DONE, "patch pod/db-1; " EVICT,
+        {"at delete*: lose request & kill;" REPLACE ";" REPLACE, DONE,
+         "patch pvc/data-db-1; " DATA LOG EVICT UNMARK, "journal: completed."},
+        {"at evict*: lose request & kill;" REPLACE ";" REPLACE, DONE, "patch pod/db-1; " EVICT UNMARK,
          "journal: completed."},
         {"at evict*: lose request & kill;" REPLACE "; from patch*: lose request;" BRIEFLY, TIMED_OUT, "",
          "journal: open."},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+#define ELSEWHERE "home second;"
+#define SET_MARK(text) "patch neoset metadata: {annotations: {apps.neo.io/replacing-1: '" text "'}};"
+
+static void any_machine_resumes_a_replacement(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {UNFINISHED ELSEWHERE REPLACE, KEEPS_THEM},
+        {KILLED_AT("delete* > list pod") ELSEWHERE REPLACE, DONE, LOG EVICT UNMARK, "with new PVCs"},
+        {UNFINISHED ELSEWHERE REPLACE " --again", DONE, ALL, "with new PVCs"},
+        {UNFINISHED ELSEWHERE NEW_CLASS("fast", "std") REPLACE, DONE, ALL, "with new PVCs"},
+        {REPLACE "; wait 5;" ELSEWHERE REPLACE "; show neoset", DONE, ALL, "6 pods and PVCs|!replacing-1"},
+        /* The journal has room for one replacement of a NeoSet, and the marks for one of each pod. */
+        {UNFINISHED "run replace db-0 --yes;" REPLACE, DONE, UNMARK, "the earlier replacement"},
+        {UNFINISHED "at evict* > list pod: kill; run replace db-0 --yes; wait 20;" REPLACE, DONE, UNMARK,
+         "journal: superseded superseded completed."},
+        /* A mark counts only on the NeoSet that it names. */
+        {SET_MARK("{\"uids\":\"NeoSet other PVCs a b\"}") REPLACE, DONE, ALL, ""},
+        {SET_MARK("{}") REPLACE, DONE, ALL, ""},
+        {SET_MARK("{") REPLACE, DONE, ALL, ""},
+        /* Without a mark, the journal of the first machine still knows the old PVCs. */
+        {UNFINISHED DROP_MARK REPLACE, DONE, "", "the earlier replacement|journal: completed."},
+        {UNFINISHED DROP_MARK NEW_CLASS("fast", "std") REPLACE, DELETES_THEM},
+        {KILLED_AT("delete* > list pod") DROP_MARK REPLACE, DONE, MARK LOG EVICT UNMARK,
+         "journal: completed."},
+        {"controller off;" UNFINISHED DROP_MARK BRIEFLY, TIMED_OUT, MARK, "Resuming"},
+        {"controller off;" UNFINISHED DROP_MARK "at patch*: reject 403;" REPLACE, ERROR_FORBIDDEN,
+         "patch neoset 403; ", "journal: open."},
+        {"delete pvc/data-db-1; delete pvc/log-db-1; " HOLD("pod/db-1") "; delete pod/db-1;" BRIEFLY,
+         TIMED_OUT, MARK, "Nothing is left to delete.\n"},
+        {"at patch*: lose request & kill;" REPLACE ";" REPLACE, DONE, "patch neoset; " ALL,
+         "journal: completed."},
+    };
+    check_rows(&table, rows, ARRAY_SIZE(rows));
+}
+
+static void continue_lists_and_cancels_it_on_any_machine(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {UNFINISHED "run continue", DONE, "",
+         "neosetctl replace db-1 -n default|!finished*finished|!another machine"},
+        {UNFINISHED ELSEWHERE "run continue", DONE, "",
+         "another machine*neosetctl replace db-1 -n default*--cancel db-1"},
+        {UNFINISHED ELSEWHERE "run continue db", DONE, "", "neosetctl replace db-1"},
+        {UNFINISHED ELSEWHERE "run continue db-0", ERROR_NOT_FOUND, "", "!neosetctl replace"},
+        {UNFINISHED ELSEWHERE "run continue --cancel db-0", ERROR_NOT_FOUND, "", "nothing to cancel"},
+        {UNFINISHED ELSEWHERE "run continue --cancel db-1", DONE, UNMARK,
+         "the note of the old PVCs is removed"},
+        {UNFINISHED ELSEWHERE "at patch*: reject 403; run continue --cancel db", ERROR_FORBIDDEN,
+         "patch neoset 403; ", "!is removed"},
+        {UNFINISHED "run continue --cancel db;" REPLACE, DONE, ALL, "with new PVCs"},
     };
     check_rows(&table, rows, ARRAY_SIZE(rows));
 }
@@ -320,6 +415,8 @@ int main(void)
         cmocka_unit_test(a_pod_disruption_budget_is_respected),
         cmocka_unit_test(a_failure_says_whether_data_is_deleted),
         cmocka_unit_test(a_rerun_deletes_new_pvcs_only_as_the_manual_says),
+        cmocka_unit_test(any_machine_resumes_a_replacement),
+        cmocka_unit_test(continue_lists_and_cancels_it_on_any_machine),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
