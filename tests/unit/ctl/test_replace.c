@@ -393,6 +393,8 @@ static void continue_lists_and_cancels_it_on_any_machine(void **state)
          "neosetctl replace db-1 -n default|!finished*finished|!another machine"},
         {UNFINISHED ELSEWHERE "run continue", DONE, "",
          "another machine*neosetctl replace db-1 -n default*--cancel db-1"},
+        {"patch neoset metadata: {annotations: {note: a, apps.neo.io/replacing-x: b}}; run continue", DONE,
+         "", "no unfinished operations"},
         {UNFINISHED ELSEWHERE "run continue db", DONE, "", "neosetctl replace db-1"},
         {UNFINISHED ELSEWHERE "run continue db-0", ERROR_NOT_FOUND, "", "!neosetctl replace"},
         {UNFINISHED ELSEWHERE "run continue --cancel db-0", ERROR_NOT_FOUND, "", "nothing to cancel"},
