@@ -11,7 +11,7 @@ source_crd() { # KIND PLURAL
             schema: {openAPIV3Schema: {type: "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}'
 }
 
-start_helm_controller() { # DIRECTORY of tools/build
+start_helm_controller() { # DIRECTORY of tools/build [FLAG...]
     k create -f "$1/helmreleases.yaml"
     { source_crd HelmChart helmcharts && source_crd OCIRepository ocirepositories && source_crd ExternalArtifact externalartifacts; } |
         k create -f -
@@ -21,7 +21,7 @@ start_helm_controller() { # DIRECTORY of tools/build
     eventually grep -q http:// "$state/log/charts.log"
     charts_url=$(grep -om 1 'http://127.0.0.1:[0-9]*' "$state/log/charts.log" | head -n 1)
     start_process helm-controller "$1/helm-controller" --metrics-addr 0 --health-addr 0 --concurrent 8 --log-encoding console \
-        --graceful-shutdown-timeout 1s
+        --graceful-shutdown-timeout 1s "${@:2}"
 } >/dev/null
 
 # Makes a chart of version 1.0.0 the source `db`. Nothing contacts the source's own URL.
