@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `why` names a full volume that a container's termination message shows. kubesim serves no logs, which is as for a user who
-# may not read them; tests/e2e/storage-node has a real log.
+# may not read them; tests/e2e/resize-node has a real log.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 build=${NEOSET_BUILD:-build/gcc}
