@@ -15,17 +15,17 @@ edit db image=app:v2
 wait_until images_are db app:v1 app:v1 app:v2
 behave db-2 never-ready
 wait_until 200 phase_is db Failed
-Then the status, the Event and why name helm rollback, and no undo
+Then the status, the Event and why name helm rollback, and an undo only for a change made by hand
 wait_until message_says db "$rollback.*$steps"
 wait_until event_says "RolloutFailed: .*$rollback.*$steps"
-assert why_says db "Next: .*$rollback.*$steps"
-assert not why_says db 'neosetctl undo'
+assert why_says db "Next: .*$rollback.*$steps. Only for a change made by hand, run .neosetctl undo db"
+assert not why_says db 'neosetctl undo [^.]*rolls back'
 
 When Flux deploys that release
 patch neoset db '{"metadata":{"labels":{"helm.toolkit.fluxcd.io/name":"shop"}}}'
 Then they name git revert
 wait_until message_says db 'git revert COMMIT'
-assert why_says db 'Next: .*git revert COMMIT'
+assert why_says db 'Next: .*git revert COMMIT.*made by hand, run .neosetctl undo db'
 assert not matches 'helm rollback' "$(undo --dry-run)"
 
 When someone without Helm runs undo

@@ -53,20 +53,18 @@ static char *find_reset(const cJSON *set, const cJSON *patches, const cJSON *rep
     return path;
 }
 
-/* The preset's patch in an array, which is empty for NULL. The caller frees it. */
-static cJSON *patches_of(const char *preset)
+/* The same if the upgrade sends only that preset, or none for NULL. */
+static char *find_reset_by(const struct adoption *adoption, const cJSON *set, const char *preset)
 {
-    cJSON *patches = json_new_array();
-    if (preset)
-        (void)preset_add(patches, preset, NULL); /* patch_choose() has checked the name */
-    return patches;
+    CLEANUP_OTHER_TOOLS struct other_tools tools = {.server = adoption->wanted->server};
+    CLEANUP_JSON cJSON *repeated = preset_patches_alone(set, preset, &tools);
+    return find_reset(set, adoption->patches, repeated);
 }
 
 static char *find_remedy(const struct adoption *adoption, const cJSON *set)
 {
     const char *preset = adoption->wanted->preset ?: preset_annotation(set);
-    CLEANUP_JSON cJSON *of_preset = patches_of(preset);
-    CLEANUP_FREE char *remaining = find_reset(set, adoption->patches, of_preset);
+    CLEANUP_FREE char *remaining = find_reset_by(adoption, set, preset);
     bool is_flux = helm_is_under_flux(set);
     if (remaining)
         return xasprintf("Set it in the chart's values instead. Or give the same patch to %s, and pass "
@@ -91,8 +89,8 @@ int helm_check_patches(const struct adoption *adoption, const cJSON *set, struct
     if (adoption->wanted->repeats_patches || adoption->wanted->is_yaml)
         return 0;
     /* `convert` repeats the preset that an annotation names. Flux does not run `convert`. */
-    CLEANUP_JSON cJSON *repeated = patches_of(helm_is_under_flux(set) ? NULL : preset_annotation(set));
-    CLEANUP_FREE char *path = find_reset(set, adoption->patches, repeated);
+    CLEANUP_FREE char *path =
+        find_reset_by(adoption, set, helm_is_under_flux(set) ? NULL : preset_annotation(set));
     if (!path)
         return 0;
     CLEANUP_FREE char *remedy = find_remedy(adoption, set);

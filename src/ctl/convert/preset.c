@@ -61,6 +61,11 @@ static const cJSON *budget_field(const cJSON *object)
     return json_path(object, "spec", "updateStrategy", "podDisruptionBudget", NULL);
 }
 
+static const char *only_name(const cJSON *names)
+{
+    return cJSON_GetArraySize(names) == 1 ? names->child->valuestring : NULL;
+}
+
 /* The name of the set's PodDisruptionBudget, or NULL. The caller frees it. */
 static char *find_budget(const cJSON *set, const cJSON *given, struct other_tools *tools)
 {
@@ -71,8 +76,8 @@ static char *find_budget(const cJSON *set, const cJSON *given, struct other_tool
     if (chosen) /* also a null, with which the user asks for none */
         return xstrdup_or_null(cJSON_GetStringValue(chosen));
     CLEANUP_JSON cJSON *names = other_tools_budgets(tools, set);
-    if (names && cJSON_GetArraySize(names) == 1)
-        return xstrdup(names->child->valuestring);
+    if (only_name(names))
+        return xstrdup(only_name(names));
     CLEANUP_FREE char *line = xasprintf(
         "NeoSet %s names no PodDisruptionBudget, because %s. A rollout and a drain can each take down a pod "
         "at once. Deploy exactly one with the set, or name it in spec.updateStrategy.podDisruptionBudget",
@@ -91,6 +96,17 @@ static cJSON *budget_patch(const char *preset, const char *budget)
     if (json_bool_or(json_path(file, "spec", "hooks", "afterUpdate", NULL), "afterReplacement", false))
         json_add_item(json_get(patch, "spec"), "hooks", json_make("{afterUpdate: {afterReplacement: true}}"));
     return patch;
+}
+
+cJSON *preset_patches_alone(const cJSON *set, const char *name, struct other_tools *tools)
+{
+    cJSON *patches = json_new_array();
+    if (!name || preset_add(patches, name, NULL) < 0)
+        return patches;
+    CLEANUP_JSON cJSON *budgets = other_tools_budgets(tools, set);
+    if (only_name(budgets))
+        json_append_item(patches, budget_patch(name, only_name(budgets)));
+    return patches;
 }
 
 int preset_patches_for(const cJSON *set, const char *flag, const cJSON *given, struct other_tools *tools,

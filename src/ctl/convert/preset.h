@@ -14,3 +14,6 @@ const char *preset_annotation(const cJSON *set);
  * Warns unless `tools` has exactly one such budget. The caller frees the array. */
 int preset_patches_for(const cJSON *set, const char *flag, const cJSON *given, struct other_tools *tools,
                        cJSON **ret, struct error **err);
+/* What the preset `name` would give the set if no patch followed. Empty for NULL. It prints no warning. The
+ * caller frees the array. */
+cJSON *preset_patches_alone(const cJSON *set, const char *name, struct other_tools *tools);

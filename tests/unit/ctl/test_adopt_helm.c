@@ -153,6 +153,7 @@ static void the_record_of_flux_is_beside_its_helmrelease(void **state)
     "controller off; patch sts spec: {updateStrategy: {type: OnDelete, rollingUpdate: null}, template: "     \
     "{spec: {containers: [{name: vault, image: 'db:1'}]}}}; wait 5;" MANAGED("Apply", "'f:selector': {}")
 #define ANNOTATED "patch sts metadata: {annotations: {apps.neo.io/preset: vault}};"
+#define BUDGET "create pdb/db spec: {maxUnavailable: 1, selector: {matchLabels: {app: db}}};"
 #define PRESET ADOPT DRY " --preset vault"
 #define RESETS(path) "sets spec." path ", which Helm's next upgrade would reset"
 
@@ -170,7 +171,10 @@ static void a_preset_that_helm_would_reset_is_refused(void **state)
          "!reset|!remove its hooks"},
         {VAULT FLUX ANNOTATED ADOPT DRY, REFUSED, "", RESETS("updateStrategy.type") "*presets/vault.yaml"},
         {VAULT FLUX PRESET " --also-in-post-renderer", DONE, "", "with your preset or patch"},
-        /* The annotation makes Helm send the preset, and not a patch of it. */
+        /* The annotation makes Helm send the preset with the chart's budget, and not a patch of it. */
+        {VAULT ANNOTATED BUDGET ADOPT DRY, DONE, "", "!reset|!names no PodDisruptionBudget"},
+        {VAULT ANNOTATED BUDGET PATCHED("\"updateStrategy\":{\"podDisruptionBudget\":\"other\"}") DRY,
+         REFUSED, "", RESETS("updateStrategy.podDisruptionBudget")},
         {VAULT ANNOTATED PATCHED("\"updateStrategy\":{\"primary\":{\"count\":2}}") DRY, REFUSED, "",
          RESETS("updateStrategy.primary.count") "*--also-in-post-renderer|!apps.neo.io/preset"},
         {VAULT ANNOTATED PATCHED("\"hooks\":{\"afterUpdate\":{\"timeoutSeconds\":7}}") DRY, DONE, "",

@@ -91,9 +91,14 @@ void undo_advice_make(const struct cached_set *set, const char *earlier, struct 
     ret->caveat = ret->uses_helm ? caveat_of_helm(set->tool_undo) : xstrdup("");
     CLEANUP_FREE char *undo = xasprintf("neosetctl undo %s -n %s", set->name, set->namespace);
     const char *warning = ret->keeps_images ? "" : ", but " NEOSET_UNDO_WARNING;
-    if (!ret->hash) {
-        ret->command = xstrdup(ret->uses_tool ? set->tool_undo : undo);
-        ret->effect = xasprintf("rolls back%s%s", warning, ret->caveat);
+    if (!ret->hash && !ret->uses_tool) {
+        ret->command = xstrdup(undo);
+        ret->effect = xasprintf("rolls back%s", warning);
+    } else if (!ret->hash) {
+        /* The tool has no record of a `set image` or `kubectl edit`, and cannot take it back. */
+        ret->command = xstrdup(set->tool_undo);
+        ret->effect =
+            xasprintf("rolls back%s%s. Only for a change made by hand, run `%s`", warning, ret->caveat, undo);
     } else if (ret->uses_tool) {
         ret->command = xstrdup(set->tool_undo);
         ret->effect = xasprintf("rolls back with the configuration behind %s, unlike an undo%s%s", ret->hash,
