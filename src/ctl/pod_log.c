@@ -8,7 +8,7 @@
 /* The API server gets a log from the kubelet, and an unresponsive kubelet may be the very problem that `why`
  * has to report. So it waits only briefly for the log. */
 #define TAIL_TIMEOUT_US (5 * US_PER_S)
-enum { LINE_BYTES_MAX = 4096, HOOK_LINES = 10 };
+enum { LINE_BYTES_MAX = 4096, BYTES_PER_LINE = 8192, HOOK_LINES = 10 };
 
 struct reading {
     struct ctl_server *server;
@@ -63,7 +63,9 @@ static int read_log(struct reading reading, const cJSON *pod, const struct pod_l
     } else {
         CLEANUP_FREE char *lines = xasprintf("%d", part->lines);
         kube_path_add_query(&path, "tailLines", lines);
-        kube_path_add_query(&path, "limitBytes", "65536");
+        /* The limit cuts off the end, where a program says why it exited. */
+        CLEANUP_FREE char *bytes = xasprintf("%d", part->lines * BYTES_PER_LINE);
+        kube_path_add_query(&path, "limitBytes", bytes);
     }
     reading.line = (struct buf)BUF_INIT(SIZE_MAX);
     int64_t timeout_us = reading.session ? 0 : MIN(server->timeout_us, TAIL_TIMEOUT_US);

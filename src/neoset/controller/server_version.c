@@ -14,7 +14,8 @@ static void answered(void *context, const struct kube_answer *response)
     struct controller *controller = context;
     controller->server_version.call = NULL;
     int minor = response->outcome == KUBE_OK ? kube_version_minor(response->body) : 0;
-    if (minor == controller->server_version.minor)
+    /* An unknown version recreates pods, so a failed request must not make a known one unknown. */
+    if (minor == 0 || minor == controller->server_version.minor)
         return;
     controller->server_version.minor = minor;
     controller_enqueue_all(controller);

@@ -211,6 +211,15 @@ static void and_on_a_server_that_does_not_tell_its_version(void **state)
     assert_string_equal(recreated_on(scene, "", "mysql:8.1"), "mysql-1 mysql-0");
 }
 
+static void but_a_known_version_outlasts_a_bad_response(void **state)
+{
+    struct scene *scene = start_with(state, PROBES("\"periodSeconds\":1"));
+    sim_server_edit_responses(scene->server, claim_version);
+    assert_string_equal(recreated_on(scene, "34", "mysql:8.1"), "none");
+    pass(scene, 600 * US_PER_S);
+    assert_string_equal(recreated_on(scene, "", "mysql:8.2"), "none");
+}
+
 static void behave(struct scene *scene, const char *behaviour)
 {
     CLEANUP_FREE char *patch =
@@ -262,6 +271,7 @@ int main(void)
         scene_test(but_not_before_kubernetes_1_35),
         scene_test(a_quick_liveness_probe_recreates_the_pods_from_1_35_to_1_37),
         scene_test(and_on_a_server_that_does_not_tell_its_version),
+        scene_test(but_a_known_version_outlasts_a_bad_response),
         scene_test(one_kill_ends_updates_in_place_despite_a_startup_probe),
         scene_test(but_a_startup_probe_is_trusted_before_1_35),
     };

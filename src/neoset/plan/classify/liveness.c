@@ -42,10 +42,11 @@ static bool has_outdated_pod(const struct plan *plan)
 
 static char *explain(const struct cached_pod *pod, const struct cached_container *killed)
 {
-    const char *danger = killed->startup_period_s > 0
-                             ? "can run before its startup probe on a kubelet of 1.35 to 1.37"
-                             : "also counts the failures of the old container; a startupProbe would prevent "
-                               "that, if the liveness probe's initialDelaySeconds is above its period";
+    const char *danger =
+        killed->startup_period_s > 0
+            ? "can run before its startup probe on a kubelet of 1.35 to 1.37"
+            : "also counts the failures of the old container; a startupProbe would prevent "
+              "that, if the liveness probe's initialDelaySeconds is above the startup probe's period";
     return xasprintf(
         "container %s of %s restarted again before it was ready, and in place its liveness probe %s",
         killed->name, pod->name, danger);
