@@ -51,14 +51,15 @@ argocd_stop() {
     end_process redis
 }
 
-# Tracking by label runs with client-side apply, and tracking by annotation with server-side apply.
-argocd_create() {
-    local options='' compare=''
-    [[ $tool = argocd-label* ]] || options=ServerSideApply=true compare=ServerSideDiff=true,IncludeMutationWebhook=true
+# Unless the options are given, tracking by label runs with client-side apply, and tracking by annotation with server-side apply.
+# shellcheck disable=SC2120
+argocd_create() { # [SYNC_OPTIONS]
+    local options=${1-ServerSideApply=true}
+    [[ $tool != argocd-label* ]] || options=${1:-}
     kubectl apply -f - <<EOF
 apiVersion: argoproj.io/v1alpha1
 kind: Application
-metadata: {name: $tool, namespace: argocd, annotations: {argocd.argoproj.io/compare-options: "$compare"}}
+metadata: {name: $tool, namespace: argocd}
 spec:
   project: default
   source: {repoURL: "file://$repository", targetRevision: main, path: prod}
@@ -75,8 +76,6 @@ argocd_prune_last() { # true|false
     argocd_patch "$(kubectl get application "$tool" -n argocd -o json | jq --arg option "PruneLast=$1" \
         '{spec: {syncPolicy: {syncOptions: ((.spec.syncPolicy.syncOptions // []) - ["PruneLast=true"] + [$option]), retry: {limit: 1}}}}')"
 }
-# The default of server-side diff, which suits a NeoSet only from Argo CD 3.4.6.
-argocd_ignore_mutations() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/compare-options=ServerSideDiff=true; }
 argocd_fetch() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/refresh=normal; }
 # Argo CD removes the annotation of argocd_fetch once it has compared.
 argocd_has_refreshed() { kubectl get application "$tool" -n argocd -o json | jq -e '.metadata.annotations["argocd.argoproj.io/refresh"] == null'; }
