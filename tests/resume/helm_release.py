@@ -9,9 +9,11 @@ from cluster import BUILD, PATIENCE_SECONDS, Failure, Object, RealCluster, Resul
 from commands import Adopt
 from operation import Request
 
+CONVERTED = ("--post-renderer", "neoset", "--force-conflicts")  # Flux always forces conflicts
+
 
 class AdoptRelease(Adopt):
-    more_changes = ("helm",)
+    more_changes = ("helm", "helm_unconverted")
 
     def manifest(self, request: Request, kind: str = "") -> Object:
         """If Helm deletes the StatefulSet, the PVCs go too."""
@@ -54,14 +56,19 @@ class AdoptRelease(Adopt):
                               {"metadata": {"labels": {"policies": "on"}}}, "merge-patch+json")
             eventually(self.require_policies)
 
-    def then_helm(self) -> None:
-        """A pipeline deploys a new image with the post-renderer, and forces conflicts as Flux does. It is retried after the resume."""
-        flags = ("--post-renderer", "neoset", "--force-conflicts")
+    def upgrade_around_resume(self, *flags: str) -> None:
+        """A pipeline deploys a new image. If it succeeds, the image must arrive. After the resume it runs as `adopt` says."""
         self.remember()
         first = self.upgrade(self.newer, *flags)
-        require(first.code == 0 or "neosetctl adopt statefulset/db" in first.output, f"no remedy: {first.output}")
+        require(first.code == 0 or "neosetctl adopt" in first.output, f"no remedy: {first.output}")
         self.check()
         self.resume()
-        retry = self.upgrade(self.newer, *flags)
+        retry = self.upgrade(self.newer, *CONVERTED)
         require(retry.code == 0, f"the retry failed: {retry.output}")
         self.check()
+
+    def then_helm(self) -> None:
+        self.upgrade_around_resume(*CONVERTED)
+
+    def then_helm_unconverted(self) -> None:
+        self.upgrade_around_resume()
