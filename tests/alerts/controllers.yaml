@@ -49,11 +49,12 @@ tests:
       - alertname: NeoSetNoLeader
         eval_time: 13m
         exp_alerts:
-          - exp_labels: {severity: critical, namespace: gone}
+          - exp_labels: {severity: critical}
             exp_annotations:
-              summary: No neoset controller leads in namespace gone, so new pods of NeoSets do not become Ready.
+              summary: No neoset controller leads, so new pods of NeoSets do not become Ready.
               runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller` and read their logs.
     promql_expr_test:
+      - {expr: *no-leader, eval_time: 70m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: *no-leader, eval_time: 90m, exp_samples: [{labels: '{}', value: 1}]}
   # The scrape job gets the label `namespace`, which is no lost controller.
   - interval: 1m
@@ -78,6 +79,12 @@ tests:
         eval_time: 11m
         exp_samples: [{labels: '{cluster="west"}', value: 1}]
       - {expr: *no-leader, eval_time: 13m, exp_samples: [{labels: '{cluster="west",namespace="neoset-system"}', value: 1}]}
+  # The only recorder vanishes. Its alert does not pause after the hour.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="neoset-recorder",namespace="gone",instance="a"}', values: 1x9 stale}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="NeoSetNotRecording",alertstate="firing"})', eval_time: 72m, exp_samples: [{labels: '{}', value: 1}]}
   # From minute 10 on, the recorder in `full` cannot write, and the one in `gone` has no address.
   - interval: 1m
     input_series:

@@ -7,11 +7,12 @@
 groups:
   - name: neoset-controller
     rules:
-      # A controller whose pods are all Pending has no series. It is expected for an hour, because it may have been uninstalled.
+      # A controller whose pods are all Pending has no series. If another leads, it is expected for an hour, because it may have been
+      # uninstalled; that needs the label `namespace`. If none leads, absent() gives one alert that does not end.
       - alert: NeoSetNoLeader
         expr: >-
           group by (cluster, namespace) (
-          neoset_leading or up{job="neoset-metrics"} or last_over_time(neoset_leading{namespace!=""}[1h]))
+          neoset_leading or up{job="neoset-metrics"} or (last_over_time(neoset_leading{namespace!=""}[1h]) and on () neoset_leading == 1))
           unless on (cluster, namespace) neoset_leading == 1
           or on () absent(neoset_leading == 1)
         for: 3m

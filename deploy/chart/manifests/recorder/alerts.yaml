@@ -7,7 +7,8 @@ groups:
       # Each recorder is judged by itself, as NeoSetNoLeader in ../alerts.yaml judges a controller.
       - alert: NeoSetNotRecording
         expr: >-
-          group by (cluster, namespace) (up{job="neoset-recorder"} or last_over_time(up{job="neoset-recorder",namespace!=""}[1h]))
+          group by (cluster, namespace) (up{job="neoset-recorder"} or (last_over_time(up{job="neoset-recorder",namespace!=""}[1h])
+          and on () (neoset_recording{job="neoset-recorder"} == 1 and neoset_journal_well == 1)))
           unless on (cluster, namespace) (neoset_recording{job="neoset-recorder"} == 1 and neoset_journal_well == 1)
           or on () absent(neoset_recording{job="neoset-recorder"} == 1 and neoset_journal_well == 1)
         for: 5m
