@@ -159,9 +159,8 @@ static void warn_of_pruned_config(struct ctl_server *server, const cJSON *set, c
         CLEANUP_JSON cJSON *object = NULL;
         if (ctl_get(server, path, text, &object, NULL) != -ERROR_NOT_FOUND)
             continue;
-        CLEANUP_FREE char *remedy =
-            tool_undo ? xasprintf("To restore both, run: %s", tool_undo)
-                      : xstrdup("Create it again, or deploy the earlier manifests");
+        CLEANUP_FREE char *remedy = tool_undo ? xasprintf("To restore both, run: %s", tool_undo)
+                                              : xstrdup("Create it again, or deploy the earlier manifests");
         CLEANUP_FREE char *line =
             xasprintf("revision %" PRId64 " needs %s, which does not exist, so its pods cannot start. %s",
                       undo->number, text, remedy);

@@ -401,7 +401,7 @@ class Replace(Command):
         return any((step["reason"] or "").startswith("remove the note") for step in self.journal.steps())
 
     def require_killed(self, code: int | None) -> None:
-        """The replacement has succeeded before its last write, and a failure would invite a retry that deletes the new PVC."""
+        """The replacement succeeds before its last write. A failure would invite a retry that deletes the new PVC."""
         self.stop_code = 0 if self.was_removing_mark() else 1
         super().require_killed(code)
 
@@ -431,7 +431,7 @@ class Replace(Command):
             require(self.replaced.isdisjoint(map(uid_of, self.cluster.all(PVC).values())), "the old PVC still exists")
 
     def then_rerun(self) -> None:
-        """On another machine, and then on the first. Once the command has removed its mark, a rerun there is a new request."""
+        """On another machine, and then on the first. Once the mark is gone, a rerun there is a new request."""
         self.remember()
         is_marked = "apps.neo.io/replacing-1" in self.sets()["NeoSet"]["metadata"].get("annotations", {})
         if is_marked or not self.was_removing_mark():

@@ -57,7 +57,7 @@ class AdoptRelease(Adopt):
             eventually(self.require_policies)
 
     def upgrade_around_resume(self, *flags: str) -> None:
-        """A pipeline deploys a new image. If it succeeds, the image must arrive. After the resume it runs as `adopt` says."""
+        """A pipeline deploys a new image, which must arrive if Helm succeeds. After the resume it runs as `adopt` says."""
         self.remember()
         first = self.upgrade(self.newer, *flags)
         require(first.code == 0 or "neosetctl adopt" in first.output, f"no remedy: {first.output}")
