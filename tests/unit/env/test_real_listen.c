@@ -227,6 +227,29 @@ static void a_head_that_does_not_end_is_not_waited_for(void **state)
     end(&scene);
 }
 
+static void *connect_ahead(void *argument)
+{
+    struct client *client = argument;
+    CLEANUP_CLOSE int fd = connect_to(client->scene->port);
+    static const char text[] = "GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n";
+    client->ended = poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 5500) > 0;
+    (void)!send(fd, text, strlen(text), MSG_NOSIGNAL);
+    (void)!recv(fd, &(char){0}, 1, 0);
+    return NULL;
+}
+
+static void a_browser_may_connect_ahead_of_its_request(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin(&scene);
+    struct client client = {0};
+    run_and_wait(&scene, &client, connect_ahead);
+    assert_false(client.ended);
+    assert_int_equal(scene.asked, 1);
+    end(&scene);
+}
+
 static void an_address_that_cannot_be_used_says_so(void **state)
 {
     (void)state;
@@ -256,6 +279,7 @@ int main(void)
         cmocka_unit_test(other_methods_and_garbage_are_refused),
         cmocka_unit_test(those_who_only_connect_do_not_shut_others_out),
         cmocka_unit_test(a_head_that_does_not_end_is_not_waited_for),
+        cmocka_unit_test(a_browser_may_connect_ahead_of_its_request),
         cmocka_unit_test(an_address_that_cannot_be_used_says_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
