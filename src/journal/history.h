@@ -61,6 +61,9 @@ enum { HISTORY_CHANGES_MAX = 32 };
 /* In a `delete`: array of the names of the PVCs that the garbage collector deletes with the NeoSet. */
 #define HISTORY_PVCS "pvcs"
 #define HISTORY_ORPHANS "orphans" /* in a `delete`. true: its pods were kept, as by `adopt --undo` */
+/* In the operations of an adoption, its undo, or a resize: the UID of the set that it deleted, orphaning the
+ * pods. That is the identity of the set's `delete`. */
+#define HISTORY_REPLACES "replaces"
 
 /* Member of an `end` entry's detail. true: another leader took over, so this entry's outcome and time say
  * nothing about how or when the operation ended. */
@@ -72,6 +75,10 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_LAST_HEAD "last_head"
 /* Action of a `note`: the Lease named another journal, which has the history until our next `epoch`. */
 #define HISTORY_NOTE_STANDBY "standby"
+/* Action of a `note`: this run started with another time than the API server's. By that server's clock, each
+ * entry of the run was written at HISTORY_STARTED_US plus its mono_us. */
+#define HISTORY_NOTE_SERVER_TIME "server-time"
+#define HISTORY_STARTED_US "started_us"
 
 /* Of a StatefulSet. In a `begin`, true: the rollout is known only from its ControllerRevision. In an `end`,
  * true: the entry was written later. As an outcome: nobody saw how the operation ended. */
@@ -82,6 +89,7 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_RECREATION "recreation"
 #define HISTORY_RECREATION_RESIZE "resize"
 #define HISTORY_RECREATION_ADOPTION "adoption"
+#define HISTORY_RECREATION_RETURN "return" /* by `adopt --undo`, over the pods of a NeoSet */
 /* Actions of the waits of a StatefulSet's rollout. */
 #define HISTORY_WAIT_PARTITION "partition"
 #define HISTORY_WAIT_ON_DELETE "on-delete"

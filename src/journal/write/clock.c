@@ -6,6 +6,7 @@
 #include "journal/write/internal.h"
 
 #include "base/time_text.h"
+#include "journal/history.h"
 
 /* Slewing changes the wall clock by at most a thousandth of the elapsed time. Only a difference of more than
  * that plus JUMP_US counts as a jump. */
@@ -14,6 +15,8 @@ enum { SLEW_DIVISOR = 1000 };
 /* A clock that keeps jumping must not fill the journal with notes. The jumps within this time are noted as
  * one. */
 #define NOTE_EVERY_US (10 * US_PER_S)
+/* The API server's time has whole seconds, and takes time to arrive. */
+#define SERVER_TOLERANCE_US (5 * US_PER_S)
 
 static void note_jump(struct journal *journal, int64_t jump_us, const char *since)
 {
@@ -44,8 +47,32 @@ void clock_begin(struct journal *journal, const struct loaded *last)
         note_jump(journal, jump_us, "since the previous run");
 }
 
+/* A run that starts with its clock a day behind seems to begin before the previous one ended. Without the
+ * true time, a reader would miss the gap between them. */
+static void note_server_time(struct journal *journal)
+{
+    const struct journal_options *options = &journal->options;
+    int64_t server_us = options->server_us ? options->server_us(options->server_context) : 0;
+    if (!server_us)
+        return;
+    journal->has_server_time = true;
+    int64_t started_us = server_us - journal_mono_us(journal);
+    int64_t behind_us = started_us - journal->start_at_us;
+    if (llabs(behind_us) <= SERVER_TOLERANCE_US)
+        return;
+    CLEANUP_FREE char *detail = xasprintf("{\"" HISTORY_STARTED_US "\":%lld}", (long long)started_us);
+    CLEANUP_FREE char *reason = xasprintf("this run started with its clock %lld s %s the API server's",
+                                          llabs(behind_us) / US_PER_S, behind_us > 0 ? "behind" : "ahead of");
+    journal_append_row(journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                                        .action = HISTORY_NOTE_SERVER_TIME,
+                                                        .reason = reason,
+                                                        .detail = detail});
+}
+
 void clock_look(struct journal *journal)
 {
+    if (!journal->has_server_time)
+        note_server_time(journal);
     int64_t wall_us = env_wall_us(journal->env);
     int64_t mono_us = journal_mono_us(journal);
     int64_t jump_us = wall_us - mono_us - journal->clock_ahead_us;

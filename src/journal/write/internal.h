@@ -84,6 +84,7 @@ struct journal {
     int64_t clock_ahead_us; /* of the wall's clock, to journal_mono_us() */
     int64_t clock_seen_us;  /* journal_mono_us() when that was so */
     int64_t clock_noted_us; /* of the newest note */
+    bool has_server_time;   /* the run's start was compared with the API server's clock */
     struct loaded *loading; /* during journal_open() */
     char *found_nonce;
     int64_t epoch;
@@ -223,7 +224,7 @@ bool look_pump(struct journal *journal, bool busy);
 #define JOURNAL_NOTE_CLOCK_JUMP "clock-jump"
 /* Once the start entry is durable. */
 void clock_begin(struct journal *journal, const struct loaded *last);
-/* Before what is pending is committed: a note when the wall clock jumped. */
+/* Before what is pending is committed: a note when the wall clock jumped, or was wrong at the start. */
 void clock_look(struct journal *journal);
 
 /* load.c: what the file says is open, into memory. Never scans `entry`. */

@@ -399,9 +399,32 @@ static void a_damaged_record_of_an_old_run_is_reported_beside_other_warnings(voi
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
 
+static void a_run_that_starts_with_a_wrong_clock_notes_the_servers_time_once(void **state)
+{
+    struct scene *scene = *state;
+    const char *starts = "SELECT coalesce(group_concat(detail ->> 'started_us'), '') FROM entry "
+                         "WHERE action = 'server-time'";
+    assert_string_equal(journal_fixture_sql(scene->fixture.path, starts), "");
+    journal_fixture_stop(&scene->fixture);
+    set_clock_ahead(scene, -DAY_US);
+    scene->server = SERVER_NEVER_RESPONDED;
+    start(scene, 400 * DAY_US);
+    int64_t started_us =
+        atoll(journal_fixture_sql(scene->fixture.path,
+                                  "SELECT at_us FROM entry WHERE kind = 'start' ORDER BY seq DESC LIMIT 1")) +
+        DAY_US;
+    work_for_days(scene, 1);
+    set_clock_ahead(scene, 0);
+    scene->server = SERVER_IS_RIGHT;
+    work_for_days(scene, 2);
+    CLEANUP_FREE char *expected = xasprintf("%lld", (long long)started_us);
+    assert_string_equal(journal_fixture_sql(scene->fixture.path, starts), expected);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_run_that_starts_with_a_wrong_clock_notes_the_servers_time_once),
         TEST(a_node_whose_clock_is_years_ahead_for_hours_removes_nothing),
         TEST(a_server_whose_clock_is_years_ahead_removes_nothing),
         TEST(a_wrong_clock_that_the_server_shares_has_an_hour_to_be_corrected),
