@@ -108,6 +108,8 @@ static int finish_and_list(const struct ctl_continue *run, const struct continue
         return error_set(err, ERROR_FAILED,
                          "%zu adoption%s unfinished: resume or undo with the commands above",
                          counts.adoptions, counts.adoptions == 1 ? " is" : "s are");
+    if (r == 0 && counts.returns > 0 && !given->only_lists)
+        return error_set(err, ERROR_FAILED, "`adopt --undo` is unfinished: resume it as shown above");
     return r;
 }
 

@@ -11,6 +11,7 @@
 
 struct continue_counts {
     size_t all, adoptions;
+    size_t returns; /* of `adopt --undo` */
 };
 /* Prints these resizes, and the other unfinished operations; with a name, those of that object's request.
  * Writes nothing. With NULL for resizes, it prints only adoptions. */

@@ -546,6 +546,21 @@ static void the_undo_of_an_unfinished_adoption_protects_from_helm_too(void **sta
                         "keep");
 }
 
+static void an_unfinished_undo_is_resumed_as_an_undo(void **state)
+{
+    struct stage *stage = *state;
+    keep(stage, "gap", "'apps.neo.io/adopted-by':'gap','apps.neo.io/neoset-version':'7'", "");
+    expect_run(stage, "continue", 1,
+               "gap in namespace default: the return to a StatefulSet is not finished\n",
+               "`adopt --undo` is unfinished");
+    expect_said(stage, "  resume     neosetctl adopt --undo gap -n default\n");
+    assert_null(strstr(stage->run.output, "adopt statefulset/"));
+    expect_run(stage, "continue --cancel gap", 1, "  resume     neosetctl adopt --undo gap",
+               "cannot be cancelled");
+    expect_run(stage, "adopt --undo gap --yes", 0, "statefulset/gap owns its pods again", NULL);
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
+}
+
 static void who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on(void **state)
 {
     struct stage *stage = *state;
@@ -832,6 +847,7 @@ int main(void)
         stage_test(wrong_words_name_the_right_ones),
         stage_test(who_gives_too_little_time_is_told_which_option_it_was),
         stage_test(without_a_controller_the_statefulset_keeps_its_pods),
+        stage_test(an_unfinished_undo_is_resumed_as_an_undo),
         stage_test(who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on),
         stage_test(what_still_names_the_statefulset_that_is_gone_names_it_no_more),
         stage_test(a_statefulset_that_goes_with_its_pods_is_an_alarm),
