@@ -220,6 +220,7 @@ void change_free(struct change *change)
     free(change->cause);
     free(change->user);
     free(change->chart);
+    free(change->replaces);
     free(change);
 }
 

@@ -30,6 +30,7 @@ struct change {
     int64_t cause_us;    /* not 0: the cause applies only to fields written shortly after this time */
     char *user;          /* see change_take_user() */
     char *chart;         /* the label helm.sh/chart, or NULL */
+    char *replaces;      /* for HISTORY_REPLACES, or NULL; the caller sets it */
     struct change *next; /* for the caller's lists */
 };
 

@@ -30,16 +30,34 @@ static void add_edit(const struct version *version, const char *kind, const cJSO
     record_add(version->recorder, version->set, kind, detail)->predates_run = version->is_first;
 }
 
+static void mark_recreation(cJSON *detail, const struct change *change, const char *purpose)
+{
+    json_add_str(detail, HISTORY_RECREATION, purpose);
+    if (change->replaces)
+        json_add_str(detail, HISTORY_REPLACES, change->replaces);
+}
+
 /* Marks the edit of the claim templates among these details, or else adds an edit for the adoption. */
 static void take_recreation(const struct version *version, const struct change *change, cJSON *details)
 {
     if (json_get(details, "resize")) {
-        json_add_str(json_get(details, "resize"), HISTORY_RECREATION, HISTORY_RECREATION_RESIZE);
+        mark_recreation(json_get(details, "resize"), change, HISTORY_RECREATION_RESIZE);
         return;
     }
     CLEANUP_JSON cJSON *detail = change_describe_whole(change);
-    json_add_str(detail, HISTORY_RECREATION, HISTORY_RECREATION_ADOPTION);
+    mark_recreation(detail, change, HISTORY_RECREATION_ADOPTION);
     json_add_str(detail, HISTORY_TO, "pods adopted");
+    add_edit(version, HISTORY_KIND_SETTINGS, detail);
+}
+
+static void take_return(const struct version *version, const struct change *change)
+{
+    CLEANUP_JSON cJSON *detail = change_describe_whole(change);
+    CLEANUP_FREE char *from = xasprintf("NeoSet %s", version->set->name);
+    CLEANUP_FREE char *to = xasprintf("StatefulSet %s", version->set->name);
+    mark_recreation(detail, change, HISTORY_RECREATION_RETURN);
+    json_add_str(detail, HISTORY_FROM, from);
+    json_add_str(detail, HISTORY_TO, to);
     add_edit(version, HISTORY_KIND_SETTINGS, detail);
 }
 
@@ -71,7 +89,7 @@ static void compare_settings(const struct version *version, const struct change 
     set->baseline_seq = 0;
 }
 
-/* As after a resize or `neosetctl adopt --undo`. */
+/* As after a resize. */
 static bool takes_over_pods(const struct version *version)
 {
     const struct set_group *group = version->group;
@@ -104,12 +122,18 @@ static void take_generation(const struct version *version, const cJSON *object, 
 {
     struct recorded_set *set = version->set;
     const struct cached_set *cached = version->group->set;
+    const char *returns_from = kube_object_annotation(object, MIGRATION_RETURNING);
     bool adopts_pods = false;
     set->created_us = kube_object_created_us(object);
     if (!str_equal(set->uid, cached->uid)) {
+        /* Only a resize or an undo creates a StatefulSet with a step's key, and each has deleted the last. */
+        const char *resized = kube_object_annotation(object, STEP_ANNOTATION) ? set->uid : NULL;
+        change->replaces = xstrdup_or_null(returns_from ?: resized);
         adopts_pods = change->seen_us && takes_over_pods(version);
-        set->is_new = change->seen_us && !adopts_pods;
-        if (set->is_new)
+        set->is_new = change->seen_us && !adopts_pods && !returns_from;
+        if (returns_from)
+            take_return(version, change);
+        else if (set->is_new)
             take_creation(version, change);
         str_replace(&set->uid, cached->uid);
         set->is_orphaning = false;
@@ -117,7 +141,7 @@ static void take_generation(const struct version *version, const cJSON *object, 
         set->baseline_seq = 0;
     }
     /* What it brings back is in the NeoSet's history, and its strategy is temporary. */
-    if (set->is_returning || kube_object_annotation(object, MIGRATION_RETURNING))
+    if (set->is_returning || returns_from)
         free(STEAL(set->settings));
     compare_settings(version, change, adopts_pods);
     free(set->last_edit);

@@ -112,7 +112,7 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
     request->body = STEAL(set);
     json_set_item(json_get(request->body, "spec"), "updateStrategy", on_delete_strategy());
     json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), MIGRATION_RETURNING,
-                 "true");
+                 kube_object_uid(backup_manifest(sight->kept)));
     bool again = false;
     r = adoption_send(adoption, request, &again, err);
     adoption->is_on_delete = r == 0;

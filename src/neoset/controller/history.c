@@ -12,6 +12,7 @@
 
 #include "base/redact.h"
 #include "journal/history.h"
+#include "kube/object.h"
 #include "neoset/controller/operation_names.h"
 #include "neoset/controller/releases.h"
 #include "neoset/model/bodies/edit.h"
@@ -36,6 +37,7 @@ struct set_history {
     int64_t template_generation; /* of the last edit of the template that this process saw */
     char *late_cause;            /* annotated after late_generation, and not on its revision yet */
     int64_t late_generation;
+    char *adopts;        /* the UID of the StatefulSet whose adoption is unfinished, or NULL */
     bool may_be_scaling; /* the status had no baseline, and the set has lacked a pod since */
 };
 
@@ -69,6 +71,7 @@ void history_free(struct set_history *history)
     json_delete(history->running);
     json_delete(history->causes);
     free(history->late_cause);
+    free(history->adopts);
     free(history);
 }
 
@@ -258,7 +261,11 @@ static void forget_running(const struct recording *recording, const char *kind)
 static void take_edit(const struct recording *recording, const char *kind, const cJSON *detail)
 {
     CLEANUP_JSON cJSON *own = json_copy(detail);
-    json_add_int64(own, "generation", recording->history->pending->generation);
+    const struct change *change = recording->history->pending;
+    json_add_int64(own, "generation", change->generation);
+    /* A patch that comes with the adoption can start a rollout, which is a release of its own. */
+    if (change->replaces && !str_equal(kind, "rollout"))
+        json_add_str(own, HISTORY_REPLACES, change->replaces);
     if (str_equal(kind, "rollout") || str_equal(kind, "scale") || str_equal(kind, "resize")) {
         forget_running(recording, kind);
         set_running(recording->history, kind, STEAL(own));
@@ -441,6 +448,20 @@ static struct set_history *history_of(struct set_group *group)
     return state->history;
 }
 
+/* An adoption makes two edits: it creates the NeoSet with an annotation, and removes that as it unpauses the
+ * NeoSet. change is NULL if this version has no new generation. */
+static void follow_adoption(struct set_history *history, const cJSON *object, struct change *change)
+{
+    const char *annotation = kube_object_annotation(object, NEOSET_ADOPTS_ANNOTATION);
+    CLEANUP_FREE char *before = STEAL(history->adopts);
+    if (annotation) /* without NEOSET_ADOPTS_GONE */
+        history->adopts = xstrndup(annotation, strcspn(annotation, ","));
+    if (change && change->generation == 1)
+        change->replaces = xstrdup_or_null(history->adopts);
+    else if (change && !annotation)
+        change->replaces = STEAL(before);
+}
+
 void history_observe(struct controller *controller, const cJSON *object, bool is_next)
 {
     const char *namespace = kube_object_namespace(object), *name = kube_object_name(object);
@@ -462,6 +483,7 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
     history->stored_hash = stored_hash;
     const struct change_observer before = history->observer;
     struct change *change = change_observe(&history->observer, object, is_next, env_wall_us(controller->env));
+    follow_adoption(history, object, change);
     if (change) {
         if (manager_services(controller->manager)->records_users)
             change_take_user(change, object, before.generation);

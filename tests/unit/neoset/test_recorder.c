@@ -558,7 +558,7 @@ SCENARIO(a_revision_that_is_created_again_is_no_release)
     assert_int_equal(entries(ROLLOUTS), 0);
 }
 
-static void recreate_over_pods(const char *size, const char *cause)
+static void recreate_over_pods(const char *size, const char *annotations)
 {
     CLEANUP_JSON cJSON *set = sim_server_get(cluster.scene->server, STS);
     const cJSON *claim = json_path(set, "spec", "volumeClaimTemplates", NULL)->child;
@@ -566,8 +566,8 @@ static void recreate_over_pods(const char *size, const char *cause)
     CLEANUP_FREE char *spec = json_print(json_get(set, "spec"));
     orphan_pods();
     create(APPS "/statefulsets", TEXT("{apiVersion: apps/v1, kind: StatefulSet, spec: %s,"
-                                      " metadata: {name: db, annotations: {kubernetes.io/change-cause: %s}}}",
-                                      spec, cause));
+                                      " metadata: {name: db, annotations: {%s}}}",
+                                      spec, annotations));
     run_for(60);
 }
 
@@ -575,12 +575,24 @@ SCENARIO(a_recreation_over_pods_takes_no_earlier_cause)
 {
     record_new_set("");
     edit(STS, "{metadata: {annotations: {kubernetes.io/change-cause: old}}}");
-    recreate_over_pods("2Gi", "old");
-    recreate_over_pods("2Gi", "old");
-    recreate_over_pods("3Gi", "new");
+    recreate_over_pods("2Gi", "kubernetes.io/change-cause: old");
+    recreate_over_pods("2Gi", "kubernetes.io/change-cause: old");
+    recreate_over_pods("3Gi", "kubernetes.io/change-cause: new");
     assert_all("action = 'edit'", "recreation", "- resize adoption resize");
     assert_all("action = 'edit'", "cause", "old - - new");
     assert_int_equal(entries(ROLLOUTS), 0);
+}
+
+SCENARIO(only_a_recreation_by_neoset_names_the_deletion_as_its_own)
+{
+    record_new_set("");
+    recreate_over_pods("2Gi", "");
+    const char *resized = uid_of(STS);
+    recreate_over_pods("3Gi", "apps.neo.io/step: 0123-4");
+    recreate_over_pods("3Gi", "apps.neo.io/step: 0123-9, apps.neo.io/returning: uid-of-neoset");
+    assert_all("action = 'edit'", "recreation", "resize resize return");
+    assert_all("action = 'edit'", "replaces", TEXT("- %s uid-of-neoset", resized));
+    assert_int_equal(entries(TEXT("action = 'delete' AND detail ->> 'identity' = '%s'", resized)), 1);
 }
 
 SCENARIO(a_silent_connection_is_a_gap_from_its_last_event)

@@ -6,7 +6,7 @@
 #include "control/change.h"
 
 /* An annotation on a StatefulSet that `adopt --undo` keeps under OnDelete until its pods have their new
- * label. */
+ * label. The value is the UID of the set that it replaces. */
 #define MIGRATION_RETURNING "apps.neo.io/returning"
 
 /* The settings and claim template sizes of a spec, in the spec's shape. The caller frees it. */
