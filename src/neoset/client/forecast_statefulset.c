@@ -218,11 +218,15 @@ static bool returns_outdated(struct statefulset *set, int index)
     return index < staying;
 }
 
-/* How many pods are recreated at a time. With the feature gate, every pod that stays unready counts. */
+/* How many pods are recreated at a time. With the feature gate, every pod that stays unready counts. From
+ * Kubernetes 1.38, maxUnavailable ignores the pods below the partition, also in a percentage. */
 static int find_batch_size(struct statefulset *set)
 {
-    int room = set->counts_unavailable ? set->spec.max_unavailable : 1;
-    for (int index = 0; set->counts_unavailable && !set->awaited && index < set->spec.replicas; index++) {
+    if (!set->counts_unavailable)
+        return 1;
+    int first = set->input->server_minor >= 38 ? MIN(set->spec.partition, set->spec.replicas) : 0;
+    int room = pod_share_of(set->spec.unavailable_share, set->spec.replicas - first);
+    for (int index = first; !set->awaited && index < set->spec.replicas; index++) {
         bool is_repaired = goes_first(set, index) && !returns_outdated(set, index);
         if (stays_unready(set->desired[index]) && !is_repaired && --room == 0)
             set->awaited = set->desired[index];

@@ -45,5 +45,12 @@ is_like "1.37 deletes them first, beyond maxUnavailable" "1 db-1|1 db-0|2 db-3|3
 is_like "and fills the batch with Ready pods" "1 db-1|1 db-0|1 db-3|2 db-2|" "$(rows 'rolling.maxUnavailable = 3')"
 is_like "one below the partition holds the Ready pods" "1 db-1|held db-3|held db-2|held db-0|" "$(rows 'rolling.partition = 1')"
 is_like "or makes the batches smaller" "1 db-1|2 db-3|3 db-2|held db-0|" "$(rows 'rolling = {partition: 1, maxUnavailable: 2}')"
+is_like "a percentage is of all pods" "1 db-1|1 db-3|2 db-2|held db-0|" "$(rows 'rolling = {partition: 1, maxUnavailable: "75%"}')"
+stop_kubesim
+
+start v1.38.0
+is_like "1.38 ignores one below the partition" "1 db-1|2 db-3|3 db-2|held db-0|" "$(rows 'rolling.partition = 1')"
+is_like "also for the size of the batches" "1 db-3|1 db-2|held db-1|held db-0|" "$(rows 'rolling = {partition: 2, maxUnavailable: 2}')"
+is_like "and in a percentage" "1 db-3|2 db-2|held db-1|held db-0|" "$(rows 'rolling = {partition: 2, maxUnavailable: "75%"}')"
 
 report

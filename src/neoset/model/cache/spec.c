@@ -90,26 +90,31 @@ static enum neoset_prefetch read_prefetch(char **problem, const cJSON *in_place)
     return NEOSET_PREFETCH_NEVER;
 }
 
-/* maxUnavailable: a number of at least 1, or "1%" to "100%" of replicas, rounded down, at least 1. */
-static int read_max_unavailable(char **problem, const cJSON *strategy, int replicas, const char *path)
+/* A number of at least 1, or "1%" to "100%". */
+static struct pod_share read_max_unavailable(char **problem, const cJSON *strategy, const char *path)
 {
     const cJSON *node = json_get(strategy, "maxUnavailable");
     if (!node || cJSON_IsNull(node))
-        return 1;
+        return (struct pod_share){.number = 1};
     int64_t number = 0;
     if (json_node_int64(node, &number) && number >= 1 && number <= INT32_MAX)
-        return (int)number;
+        return (struct pod_share){.number = (int)number};
     if (cJSON_IsString(node)) {
         const char *text = node->valuestring;
         size_t digits = strspn(text, "0123456789");
         bool is_percent = digits >= 1 && digits <= 3 && str_equal(text + digits, "%");
         long percent = is_percent ? strtol(text, NULL, 10) : 0;
         if (percent >= 1 && percent <= 100)
-            return (int)MAX((int64_t)replicas * percent / 100, 1);
+            return (struct pod_share){.number = (int)percent, .is_percent = true};
     }
     spec_complain(
         problem, "%s.maxUnavailable must be a number of at least 1 or a percentage from 1%% to 100%%.", path);
-    return 1;
+    return (struct pod_share){.number = 1};
+}
+
+int pod_share_of(struct pod_share share, int pods)
+{
+    return share.is_percent ? (int)MAX((int64_t)pods * share.number / 100, 1) : share.number;
 }
 
 static bool is_set(const cJSON *object, const char *key)
@@ -159,10 +164,11 @@ static void read_rollout_limits(struct neoset_spec *spec, char **problem, const 
     spec->partition = read_int(problem, nested ? rolling : strategy, "partition", 0, 0, spec->partition_path);
     if (spec->strategy == NEOSET_ON_DELETE)
         spec->partition = spec->replicas;
-    spec->max_unavailable =
+    spec->unavailable_share =
         is_set(rolling, "maxUnavailable")
-            ? read_max_unavailable(problem, rolling, spec->replicas, "spec.updateStrategy.rollingUpdate")
-            : read_max_unavailable(problem, strategy, spec->replicas, "spec.updateStrategy");
+            ? read_max_unavailable(problem, rolling, "spec.updateStrategy.rollingUpdate")
+            : read_max_unavailable(problem, strategy, "spec.updateStrategy");
+    spec->max_unavailable = pod_share_of(spec->unavailable_share, spec->replicas);
     spec->has_nested_partition = nested;
     spec->ignored_field = is_overridden(strategy, "partition", 0)        ? "partition"
                           : is_overridden(strategy, "maxUnavailable", 1) ? "maxUnavailable"

@@ -27,6 +27,14 @@ bool in_place_keeps_init(const struct in_place_options *options, const char *con
 /* False if the list is full. */
 bool in_place_keep_init(struct in_place_options *options, const char *container);
 
+/* A number of pods, or a percentage of them. */
+struct pod_share {
+    int number;
+    bool is_percent;
+};
+/* A percentage is rounded down, but to no less than 1. */
+int pod_share_of(struct pod_share share, int pods);
+
 struct neoset_spec {
     int replicas;
     int start; /* ordinals.start */
@@ -34,11 +42,12 @@ struct neoset_spec {
     int min_ready_seconds;
     int history_limit;
     enum neoset_strategy strategy;
-    int partition;              /* under OnDelete it is replicas, which holds back every pod */
-    const char *partition_path; /* the field that sets it, for messages; static */
-    int max_unavailable;        /* a number of pods, at least 1 */
-    bool has_nested_partition;  /* it is set under rollingUpdate */
-    const char *ignored_field;  /* a field that rollingUpdate overrides; static, or NULL */
+    int partition;                      /* under OnDelete it is replicas, which holds back every pod */
+    const char *partition_path;         /* the field that sets it, for messages; static */
+    struct pod_share unavailable_share; /* maxUnavailable as it is written */
+    int max_unavailable;                /* that share of the replicas */
+    bool has_nested_partition;          /* it is set under rollingUpdate */
+    const char *ignored_field;          /* a field that rollingUpdate overrides; static, or NULL */
     enum neoset_readiness readiness;
     int64_t readiness_timeout_seconds;
     int64_t grace_period_seconds; /* between Ready turning False and the patch */
