@@ -76,6 +76,8 @@ static struct standing standing_of(struct plan *plan, const struct slot *slot)
                         ? "is kept from being Ready by another controller's readiness gate "
                           "(readiness: Containers ignores such gates)"
                         : standing.unavailable;
+    if (standing.is_crashing && slot_has_trouble(slot))
+        standing.crash = slot_trouble(slot);
     bool is_outdated = slot_is_live(slot) && !slot->updated;
     if (is_in_rollout && is_outdated && !standing.is_held)
         standing.hold = plan_lasting_hold(plan, slot, plan_cause_of_update(plan, slot));
@@ -109,8 +111,10 @@ void standings_make(const cJSON *object, const cJSON *pods, const cJSON *revisio
 
 void standings_done(struct standings *standings)
 {
-    for (size_t i = 0; i < standings->count; i++)
+    for (size_t i = 0; i < standings->count; i++) {
         free(standings->items[i].hold);
+        free(standings->items[i].crash);
+    }
     if (standings->rehearsal)
         rehearsal_done(standings->rehearsal);
     free(standings->rehearsal);

@@ -12,6 +12,7 @@ struct standing {
     const char *member;           /* its state in the rollout, such as "Cleared"; static; NULL outside one */
     const char *health;           /* of a live pod: health_text(), or "NodeLost"; otherwise NULL */
     char *hold;                   /* when a lasting hold on its update ends: "once ..."; or NULL */
+    char *crash;                  /* how the status words its crash loop, or NULL */
     bool is_broken, is_starting, is_on_lost_node;
     bool is_crashing; /* since its last update; between two crashes it is not broken, and may be Ready */
     bool is_ready;    /* by the NeoSet's `readiness`, and at least one pod is Ready */

@@ -126,6 +126,7 @@ struct pod_view {
     const char *starting;  /* a container that runs and is not ready, or NULL */
     char *waits_for;       /* a phrase, "" when nothing is waited for */
     const char *lost_node; /* its node if that is lost, otherwise NULL */
+    char *crash;           /* see struct standing */
     bool is_crashing;      /* see struct standing */
     bool is_trouble;       /* waiting will not help */
     enum pod_state state;

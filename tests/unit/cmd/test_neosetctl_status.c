@@ -414,6 +414,25 @@ static void what_is_known_besides_is_told(void **state)
     assert_non_null(strstr(adopting, "\nNext: neosetctl continue -n prod   ("));
 }
 
+static void a_crash_is_stated_once(void **state)
+{
+    struct scene scene = *scene_named("crash-loop");
+    scene.status = ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is being updated.");
+    CLEANUP_FREE char *early = why_of(*state, &scene, NULL);
+    assert_true(
+        str_starts_with(early, "mysql in prod is waiting: mysql-3 is failing: container mysql: Crash"));
+    assert_null(strstr(strchr(early, '\n'), "CrashLoopBackOff"));
+
+    scene.status =
+        ROLL("RollingOut", 4, 1, 4, 3, "4",
+             "mysql-3 is failing after its update: container mysql keeps exiting; the kubelet waits "
+             "up to 40s before restarting it (CrashLoopBackOff).");
+    CLEANUP_FREE char *late = why_of(*state, &scene, NULL);
+    assert_true(str_starts_with(late, "mysql in prod is waiting: mysql-3 is failing after its update: "));
+    assert_null(strstr(strchr(late, '\n'), "CrashLoopBackOff"));
+    assert_non_null(strstr(late, "  pod        mysql-3: see above; 2m00s so far"));
+}
+
 static void pods_that_stand_in_line_are_counted(void **state)
 {
     struct history *history = *state;
@@ -620,6 +639,7 @@ int main(void)
         history_test(the_first_sentence_is_the_cause),
         history_test(a_cause_that_is_a_sentence_ends_with_one_full_stop),
         history_test(what_is_known_besides_is_told),
+        history_test(a_crash_is_stated_once),
         history_test(pods_that_stand_in_line_are_counted),
         history_test(one_outdated_pod_is_named_in_the_singular),
         history_test(an_overdue_lease_comes_before_the_cause),

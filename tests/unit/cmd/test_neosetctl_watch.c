@@ -96,6 +96,7 @@ static void a_watch_is_redrawn_in_place_on_a_terminal(void **state)
     assert_non_null(first);
     const char *last = strstr(first, "NeoSet mysql in default: Completed");
     assert_non_null(last);
+    assert_null(strstr(ended->output, "is a neoset-controller running"));
     /* Up over the frame before, and each line cleared to its end; no colours. */
     assert_non_null(strstr(first, "A\r"));
     assert_non_null(strstr(last, "\x1b[K"));
