@@ -8,8 +8,9 @@
 #
 # Whoever may write a NeoSet can run any pod in its namespace, and so read every Secret there.
 
-# To deploy, wait and roll back: apply, set image, restart, status, history and undo.
-# Add get, create and patch on the other kinds in your manifests. Helm also keeps its releases in Secrets.
+# To deploy a NeoSet, wait and roll back: apply, set image, restart, status, history and undo.
+# On the other kinds in your manifests, add: get, create, patch.
+# For helm upgrade --wait and helm rollback, add on those kinds and on Secrets: get, list, watch, create, update, patch, delete.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -25,7 +26,7 @@ rules:
     resources: [controllerrevisions]
     verbs: [list]
 ---
-# The same, and why, pause, resume and resize expand.
+# The same, and why, pause, resume and resize expand. For a StatefulSet: status, why and resize expand.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -53,10 +54,10 @@ rules:
   # For resize expand. An expansion cannot be undone, so limit it with a ResourceQuota.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [get, list, patch]
+    verbs: [get, list, watch, patch]
   - apiGroups: [apps]
     resources: [statefulsets]
-    verbs: [get, list]
+    verbs: [get, list, watch]
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list]
