@@ -392,7 +392,7 @@ bench-bridge: ## (measure) measure how soon Bridge shows a change, with 5 and wi
 	$(call with_deps,browser,all)
 	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bridge/run bench.js
 
-KUBERNETES ?= $(or $(NEOSET_E2E_KUBERNETES),1.36.3)
+KUBERNETES ?= $(or $(NEOSET_E2E_KUBERNETES),1.37.2)
 .PHONY: e2e e2e-node
 e2e: ## (real) test on a real control plane, built on first use (KUBERNETES="1.36.3 1.37.2": on both versions)
 	$(call with_deps,build,all crash-programs)

@@ -5,7 +5,7 @@
 . tests/e2e/lib/release.sh
 . tests/e2e/lib/mysql.sh
 . tests/e2e/lib/storage.sh
-helm=${HELM:-$(tools/helm)}
+helm=${HELM:-$(tools/helm 4)}
 system=ops # the controller's namespace
 tools/deps install-tests
 

@@ -107,7 +107,7 @@ await_health() { eventually all_are_ready; eventually is_healthy; }
 patch_flag() { cat >"$state/patch.yaml" && echo "--patch-file=$state/patch.yaml"; } # of standard input
 
 render_chart() { # RELEASE HELM_FLAG...
-    "${HELM:-$("$E2E_DIR/tools/build" --version "$E2E_VERSION" helm)/helm}" template "$1" "$CHARTS/$chart" --namespace "$ns" \
+    "${HELM:-$(tools/helm 4)}" template "$1" "$CHARTS/$chart" --namespace "$ns" \
         --kube-version "$E2E_VERSION" --no-hooks "${@:2}"
 }
 

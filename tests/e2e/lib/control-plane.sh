@@ -8,7 +8,7 @@
 #   start_etcd, start_api_server, start_controller_manager, start_scheduler; end_process NAME
 #                                     one by one, to restart a part under test
 
-E2E_VERSION=${NEOSET_E2E_KUBERNETES:-1.36.3}
+E2E_VERSION=${NEOSET_E2E_KUBERNETES:-1.37.2}
 E2E_SERVICE_IP=10.96.0.1 # of the API server, for pods: the first of the range
 E2E_HUB_IP=10.99.0.1     # of the control plane, for real nodes
 
