@@ -109,6 +109,7 @@ DIFFERENCES = {
     SCALE_DOWN: scale_down_does_not_wait,
     RETENTION: retention_policy_applies_at_once,
     "`rollingUpdate.maxUnavailable` always applies.": None,
+    "`maxUnavailable` also counts the pods below the partition, and a percentage is of all replicas.": None,
     "`type: Recreate` replaces the pods one by one.": None,
     ANNOTATION: annotation_restarts_nothing,
     "An updated pod that misses its deadline may be recreated, up to three times.": None,
