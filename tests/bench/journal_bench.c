@@ -70,6 +70,7 @@ struct writing {
     int64_t step;
     int outages;
     int64_t wall_us; /* 0: the real clock */
+    char begin_detail[512];
 };
 
 static struct writing *clock_of;
@@ -188,11 +189,13 @@ static void add_incident_records(struct writing *writing, struct journal_entry *
     if (entry->kind == JOURNAL_BEGIN) {
         writing->operation = writing->outages = 0;
         append_note(writing, "workload", "\"uid\":\"set\",\"replicas\":5");
-        entry->detail =
-            "{\"from\":\"mysql:8.0\",\"to\":\"mysql:8.1\",\"actor\":\"helm\",\"replicas\":5,"
-            "\"changed_us\":1735689600000000,\"cause\":\"monthly update\",\"identity\":\"4b5e1c3a/2\","
-            "\"changes\":[{\"path\":\"spec.template.spec.containers[mysql].image\","
-            "\"from\":\"mysql:8.0\",\"to\":\"mysql:8.1\"}]}";
+        snprintf(writing->begin_detail, sizeof writing->begin_detail,
+                 "{\"from\":\"mysql:8.0\",\"to\":\"mysql:8.1\",\"actor\":\"helm\",\"replicas\":5,"
+                 "\"changed_us\":%lld,\"cause\":\"monthly update\",\"identity\":\"4b5e1c3a/2\","
+                 "\"changes\":[{\"path\":\"spec.template.spec.containers[mysql].image\","
+                 "\"from\":\"mysql:8.0\",\"to\":\"mysql:8.1\"}]}",
+                 (long long)writing->wall_us);
+        entry->detail = writing->begin_detail;
     }
     if (entry->kind != JOURNAL_WAIT_END || writing->outages++ >= 3)
         return;
