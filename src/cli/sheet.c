@@ -4,6 +4,7 @@
 #include "cli/escape.h"
 #include "cli/sheet_parts.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -260,13 +261,30 @@ static bool looks_like_time(const char *text)
     return hours > 2 && text[hours] == ':' && text[strspn(text, "0123456789:")] == '\0';
 }
 
+/* A spreadsheet would make a number or a date of it. Examples: the namespace 007 or 1e5, a user whose name is
+ * a long number, and the pod dec-1. */
+static bool reads_as_value(const char *text)
+{
+    static const char *const months[] = {"jan", "feb", "mar", "apr", "may", "jun",
+                                         "jul", "aug", "sep", "oct", "nov", "dec"};
+    if (isdigit((unsigned char)*text))
+        return text[strspn(text, "0123456789eE+-.,:/% ")] == '\0';
+    const char *dash = strchr(text, '-');
+    bool ends_with_day = dash && dash[1 + strspn(dash + 1, "0123456789")] == '\0';
+    for (size_t i = 0; ends_with_day && i < ARRAY_SIZE(months); i++)
+        if (dash == text + strlen(months[i]) && strncasecmp(text, months[i], strlen(months[i])) == 0)
+            return true;
+    return strcasecmp(text, "true") == 0 || strcasecmp(text, "false") == 0;
+}
+
 /* Null is an empty cell, and an empty text is "". Numbers are not escaped as text, or a negative one would be
  * taken for a formula and get a leading '. */
 static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, const struct sheet_cell *cell)
 {
     if (!cell->is_set)
         return;
-    if (sheet->look.csv_for_spreadsheet && is_text(type, cell) && looks_like_time(cell->text)) {
+    bool may_be_converted = sheet->look.csv_for_spreadsheet && is_text(type, cell);
+    if (may_be_converted && (sheet->look.csv_keeps_text ? reads_as_value : looks_like_time)(cell->text)) {
         buf_addf(out, "\"'%s\"", cell->text);
     } else if (is_text(type, cell)) {
         escape_csv(out, cell->text, sheet->look.csv_raw);

@@ -164,22 +164,6 @@ static const char *own_cluster(const struct options *options)
     return is_in_sandbox ? POSTMORTEM_ANY_CLUSTER : option_text(options, "cluster");
 }
 
-/* The report also reads the user's own neosetctl journals, but CSV has only the journals that were named. So
- * the CSV files are written before the others are added. */
-static int add_report(struct audit *audit, const struct options *options, struct postmortem_request request,
-                      struct error **err)
-{
-    request.cluster = request.is_csv ? NULL : own_cluster(options);
-    if (request.cluster) {
-        int r = request.csv_directory ? audit_postmortem(audit, &request, NULL, err) : 0;
-        if (r < 0)
-            return r;
-        request.csv_directory = NULL;
-        add_own_journals(audit);
-    }
-    return audit_postmortem(audit, &request, &audit->out->text, err);
-}
-
 static char *const *arguments; /* as given to main() */
 
 static int run_postmortem(struct audit *audit, const struct options *options,
@@ -195,8 +179,11 @@ static int run_postmortem(struct audit *audit, const struct options *options,
                                          .command = command,
                                          .quotes_logs = option_flag(options, "logs"),
                                          .is_csv = str_equal(format, "csv"),
-                                         .csv_directory = option_text(options, "csv")};
-    int r = add_report(audit, options, request, err);
+                                         .cluster = own_cluster(options),
+.csv_target = option_text(options, "csv")};
+    if (request.cluster)
+        add_own_journals(audit);
+    int r = audit_postmortem(audit, &request, &audit->out->text, err);
     return r < 0 ? r : out_flush(audit->out, err);
 }
 

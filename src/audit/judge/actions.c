@@ -88,6 +88,7 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
     if (!is_action(operation))
         return;
     CLEANUP_FREE char *changes = phrase_changes(operation), *version = phrase_version(operation);
+    CLEANUP_FREE char *sizes = change_sizes(operation);
     const cJSON *image = change_find_image(operation);
     struct action *action = APPEND(
         incidents->actions, incidents->action_count,
@@ -106,6 +107,7 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
                         .to = keep(incidents, record->go_to),
                         .old_image = keep(incidents, json_str(image, HISTORY_FROM)),
                         .new_image = keep(incidents, json_str(image, HISTORY_TO)),
+                        .sizes = keep(incidents, sizes),
                         .field_count = change_count_fields(operation),
                         .is_edit = operation->is_edit,
                         .lacks_start = operation->observed.lacks_start,
@@ -192,6 +194,18 @@ static struct action *find_continued(struct action *actions, size_t count, const
     return is_between ? last - 1 : last;
 }
 
+/* A GitLabCore's hooks only follow from an edit, so they do not say what its user did. */
+static struct action with_hooks(const struct action *edit, const struct action *hooks)
+{
+    struct action whole = *edit;
+    whole.cause = hooks->cause;
+    if (edit->operation.id == 0) {
+        whole.operation = hooks->operation;
+        whole.is_partial = true;
+    }
+    return whole;
+}
+
 void actions_sort(struct incidents *incidents)
 {
     SORT(incidents->actions, incidents->action_count, compare_actions);
@@ -215,7 +229,7 @@ void actions_merge(struct incidents *incidents)
             next.time.since_us = edit->time.since_us;
             next.cause = edit->cause ?: next.cause;
             next.edit = edit->is_rollout != next.is_rollout ? edit->operation : edit->edit;
-            *edit = next;
+            *edit = str_equal(next.kind, "hooks") ? with_hooks(edit, &next) : next;
         }
     }
     incidents->action_count = kept;

@@ -76,6 +76,7 @@ struct action {
     const char *release, *from_release, *chart;
     const char *from, *to;             /* of its record: images, or numbers of replicas */
     const char *old_image, *new_image; /* if it changed an image */
+    const char *sizes; /* of a resize: "data 1Gi → 2Gi" */
     int field_count;                   /* that it changed */
     bool is_edit, lacks_start;         /* as in operation */
     bool is_undo_command;              /* `neosetctl undo` */

@@ -64,20 +64,32 @@ static const char *observation_remark(const struct action *action)
                                : " (discovered afterwards)";
 }
 
+enum wording { WORDING_PROSE, WORDING_SHORT };
+
+static char *release_change_text(const struct action *action, enum wording wording)
+{
+    if (!action->new_image || (action->field_count > 1 && wording == WORDING_PROSE))
+        return xstrdup(action->changes);
+    if (wording == WORDING_PROSE)
+        return phrase_image_change(action->old_image, action->new_image);
+    CLEANUP_FREE char *images = short_image_change(action->old_image ?: action->new_image, action->new_image);
+    return action->field_count > 1 ? xasprintf("image %s, in a change of %s", images, action->changes)
+                                   : xasprintf("image %s", images);
+}
+
 /* `kubectl rollout restart` only changes an annotation, which would read as a puzzling release. A second try
  * returns to an earlier revision too, but is no rollback. */
-static char *release_predicate(const struct action *action)
+static char *release_predicate(const struct action *action, enum wording wording)
 {
     const char *name = owner_name(action->time.owner);
     bool is_rollback = action->is_undo || (str_equal(action->kind, HISTORY_KIND_UNDO) && !action->is_retry);
-    bool is_only_image = action->new_image && action->field_count == 1;
-    CLEANUP_FREE char *what =
-        is_only_image ? phrase_image_change(action->old_image, action->new_image) : xstrdup(action->changes);
+    CLEANUP_FREE char *what = release_change_text(action, wording);
+    bool begins_with_image = action->new_image && (action->field_count == 1 || wording == WORDING_SHORT);
     if (!is_rollback && action->field_count == 1 && strstr(what, NEOSET_RESTARTED_AT))
         return xasprintf("requested a restart of %s", name);
     struct buf text = BUF_INIT(SIZE_MAX);
     buf_addf(&text, "%s %s%s", is_rollback ? "rolled back" : "deployed",
-             !is_rollback && !is_only_image && action->field_count > 0 ? "a change of " : "",
+             !is_rollback && !begins_with_image && action->field_count > 0 ? "a change of " : "",
              text_or(what, name));
     if (action->chart)
         buf_addf(&text, " (chart %s)", action->chart);
@@ -87,7 +99,7 @@ static char *release_predicate(const struct action *action)
 }
 
 /* A resize recreates a StatefulSet without touching its pods. "Created" would suggest a new workload. */
-char *action_predicate(const struct action *action)
+static char *action_predicate(const struct action *action, enum wording wording)
 {
     static const char *const verbs[][2] = {{"create", "created"},
                                            {"adopt", "adopted"},
@@ -97,8 +109,9 @@ char *action_predicate(const struct action *action)
     const char *kind = action->kind, *owner = action->time.owner, *name = owner_name(owner);
     CLEANUP_FREE char *object = xasprintf("%.*s %s", (int)strcspn(owner, "/"), owner, name);
     if (action->keeps_pods && !action->is_deletion)
-        return xasprintf("recreated %s over its pods%s", object,
-                         str_equal(kind, "resize") ? ", to resize their volumes" : "");
+        return xasprintf("recreated %s over its pods%s%s%s", object,
+                         str_equal(kind, "resize") ? ", to resize their volumes" : "",
+                         action->sizes ? ": " : "", action->sizes ?: "");
     for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
         if (str_equal(kind, verbs[i][0]))
             return xasprintf("%s %s%s%s", verbs[i][1], object, action->keeps_pods ? " and kept its pods" : "",
@@ -106,14 +119,16 @@ char *action_predicate(const struct action *action)
     if (action->is_creation)
         return xasprintf("created %s", object);
     if (action->is_release || str_equal(kind, HISTORY_KIND_UNDO) || (action->is_edit && action->new_image))
-        return release_predicate(action);
+        return release_predicate(action, wording);
     if (str_equal(kind, "scale"))
         return xasprintf("scaled %s from %s to %s", name, action->from, action->to);
+    if (action->is_edit && action->sizes && action->field_count == 1)
+        return xasprintf("changed the claim template %s", action->sizes);
     if (action->is_edit)
         return xasprintf("changed %s", text_or(action->changes, name));
     CLEANUP_FREE char *noun = phrase_subject_of(kind, false, NULL);
-    return *action->changes ? xasprintf("requested the %s (%s)", noun, action->changes)
-                            : xasprintf("requested the %s", noun);
+    const char *changes = action->sizes ?: action->changes;
+    return *changes ? xasprintf("requested the %s (%s)", noun, changes) : xasprintf("requested the %s", noun);
 }
 
 /* "affinity…nodeSelectorTerms". Images and keys have other signs, and stay whole. */
@@ -133,20 +148,35 @@ static char *shorten_paths(const char *text)
     return buf_take(&out);
 }
 
-char *actions_text(const struct action *actions, size_t count)
+char *action_who(const struct action *action)
 {
-    const char *actor = str_equal(actions->actor, "scale subresource") ? "a user or an autoscaler"
-                                                                       : short_actor(actions->actor);
+    const char *actor = str_equal(action->actor, "scale subresource") ? "a user or an autoscaler"
+                                                                      : short_actor(action->actor);
+    if (action->user && actor && !str_equal(action->user, action->actor))
+        return xasprintf("%s (%s)", action->user, short_actor(action->actor));
+    return xstrdup(action->user ?: actor ?: "an unknown client");
+}
+
+static char *join_predicates(const struct action *actions, size_t count, enum wording wording)
+{
     struct buf text = BUF_INIT(SIZE_MAX);
-    if (actions->user && actor && !str_equal(actions->user, actions->actor))
-        buf_addf(&text, "%s (%s)", actions->user, short_actor(actions->actor));
-    else
-        buf_add_text(&text, actions->user ?: actor ?: "an unknown client");
     for (size_t i = 0; i < count; i++) {
-        CLEANUP_FREE char *whole = action_predicate(&actions[i]), *predicate = shorten_paths(whole);
-        buf_addf(&text, "%s %s", i > 0 ? ", and" : "", predicate);
+        CLEANUP_FREE char *whole = action_predicate(&actions[i], wording), *predicate = shorten_paths(whole);
+        buf_addf(&text, "%s%s", i > 0 ? ", and " : "", predicate);
     }
     return buf_take(&text);
+}
+
+char *actions_text(const struct action *actions, size_t count)
+{
+    CLEANUP_FREE char *who = action_who(actions), *what = join_predicates(actions, count, WORDING_PROSE);
+    return xasprintf("%s %s", who, what);
+}
+
+char *actions_short_text(const struct action *actions, size_t count)
+{
+    CLEANUP_FREE char *what = join_predicates(actions, count, WORDING_SHORT);
+    return phrase_plain_arrows(what);
 }
 
 char *action_text(const struct action *action)

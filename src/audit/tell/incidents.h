@@ -12,12 +12,14 @@
 char *sign_text(const struct sign *sign, const struct members *members);
 /* "rollout of revision 2" */
 char *action_subject(const struct action *action);
-/* What its user did: "deployed db:1 → db:2", "scaled db from 3 to 0". */
-char *action_predicate(const struct action *action);
+/* "alice (helm)" */
+char *action_who(const struct action *action);
 /* "alice (helm) deployed db:1 → db:2" */
 char *action_text(const struct action *action);
 /* For the actions of one edit: "helm deployed db:1 → db:2, and scaled db from 3 to 5" */
 char *actions_text(const struct action *actions, size_t count);
+/* The same without its user, and with changes as `list` has them: "deployed image 1 -> 2" */
+char *actions_short_text(const struct action *actions, size_t count);
 
 static inline bool incident_has_event(const struct incident *incident, const struct event *event)
 {

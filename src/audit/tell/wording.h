@@ -31,6 +31,8 @@ char *phrase_new_volume(const struct member_volume *volume);
 /* What an operation or unplanned event was: "rollout: db:1 → db:2", "create: 3 replicas". The caller frees
  * it. */
 char *phrase_event(const struct whole_operation *event);
+/* With "->" for each "→". The caller frees it. */
+char *phrase_plain_arrows(const char *text);
 /* The CHANGE column of a short table, in ASCII: "16.4 -> 16.6 (OOMKilled)", "data 1Gi -> 5Gi". The caller
  * frees it. */
 char *phrase_short_change(const struct whole_operation *operation);

@@ -125,7 +125,9 @@ is "but not in another cluster" "" "$(summary --for sts/logs --cluster other)"
 is "a sandbox does so too" "StatefulSet/logs in demo admin" \
     "$(use && NEOSET_SANDBOX=$XDG_STATE_HOME NEOSET_JOURNAL=journal-0.6/controller-0.db summary --for sts/logs)"
 audit postmortem -A --csv tables --cluster "$cluster" >out
-is "CSV does not" "$(audit export events) $(audit export events)" "$(cat tables/events.csv) $(audit postmortem -A -o csv --cluster "$cluster")"
+events=$(audit postmortem -A -o csv --cluster "$cluster")
+is "so do its tables, its chronology and its sheet" "1 1 1" "$(grep -c 'The resize began' tables/events.csv
+    ) $(grep -c 'The resize began' <<<"$events") $(grep -c 'requested the resize (data 1Gi -> 2Gi)","admin"' tables/summary.csv)"
 mv state/neoset/neosetctl.db state/neoset/neosetctl-2.db && rm -f state/neoset/neosetctl.db-*
 cp journal-0.5/neosetctl.db state/neoset
 is "a report adds the journal that an edit took beside another command" "rollout 75 of NeoSet/db in demo admin" \

@@ -16,6 +16,15 @@ static __attribute__((format(printf, 2, 3))) void say(struct review *review, con
     APPEND(review->caveats, review->caveat_count, arena_copy_text(&review->arena, text));
 }
 
+/* For a time that is no gap of the journals themselves. */
+static __attribute__((format(printf, 4, 5))) void say_gap(struct review *review, int64_t since_us, int64_t until_us, const char *format, ...)
+{
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
+    say(review, "%s", text);
+    APPEND(review->blanks, review->blank_count,
+           (struct blank){MIN(since_us, until_us ?: INT64_MAX), until_us, review->caveats[review->caveat_count - 1]});
+}
+
 /* A journal that is a copy knows nothing of later times. That matters only if the report asks for them. */
 static void say_journals(struct review *review)
 {
@@ -45,13 +54,13 @@ static void say_journals(struct review *review)
     const struct audit_filter *scope = &review->scope;
     int64_t earliest_us = scope->since_us ? scope->since_us : scope->until_us;
     if (!review->is_about_operation && earliest_us && earliest_us < created_us && !review_has_past(review))
-        say(review, "Nothing is known before %s, when the oldest journal was created",
+        say_gap(review, earliest_us, created_us, "Nothing is known before %s, when the oldest journal was created",
             phrase_date(review, created_us).text);
     bool asks_more = review->is_about_operation
                          ? review->focus->record.ended_us == 0
                          : scope->until_us == 0 || scope->until_us > review->known_until_us;
     if (asks_more && !is_live)
-        say(review, "Nothing is known after %s: the journal is a copy, or its writer is not running",
+        say_gap(review, review->known_until_us, 0, "Nothing is known after %s: the journal is a copy, or its writer is not running",
             phrase_date(review, review->known_until_us).text);
 }
 
@@ -150,7 +159,7 @@ static void say_operations(struct review *review)
         return;
     char cut[TIME_TEXT_SIZE];
     time_format_micros(review->cut_us, cut);
-    say(review,
+    say_gap(review, review->cut_us, review->cut_us,
         "Older operations are left out of this report, its totals and its CSV files, at the limit of %d "
         "operations or %d steps. To see them, repeat the command with --until %s",
         review_is_wide(review) ? REVIEW_WIDE_OPERATIONS_MAX : REVIEW_OPERATIONS_MAX, REVIEW_STEPS_MAX, cut);
@@ -168,7 +177,7 @@ static void say_other_controllers(struct review *review)
         if (!level)
             continue;
         shown++;
-        say(review,
+        say_gap(review, level->since_us, 0,
             "Another controller took pods of %s at %s, and this report lacks their outages under it%s",
             workload->owner, phrase_date(review, level->since_us).text,
             owner_is_statefulset(workload->owner) ? ". If that is a NeoSet, add the controller's journal"

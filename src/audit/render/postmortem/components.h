@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The account of a GitLabCore's incident or range: the outages of its components, and what happened between
- * them. It stands where a workload has its course. */
+ * them. */
 #pragma once
 
+#include "audit/render/postmortem/course.h"
 #include "audit/render/postmortem/document.h"
-#include "audit/render/postmortem/review.h"
 
 /* The worst outage of a component that overlaps this time of its GitLabCore, or NULL. */
 const struct component_down *review_worst_component(const struct review *review,
@@ -13,7 +13,9 @@ const struct component_down *review_worst_component(const struct review *review,
 /* These need such an outage. */
 void postmortem_component_lines(struct document *document, const struct review *review,
                                 const struct incident *incident);
-void postmortem_component_table(struct document *document, const struct review *review,
-                                const struct incident *incident);
+/* The outages, and the stages and failures around them. */
+void course_add_components(struct course *course);
+/* "07:02:11 · 0 of 1 replicas Ready". The caller frees it. */
+char *component_timed_state_text(const struct review *review, const struct component_state *state);
 /* The newest times in which the last run of a CronJob had not succeeded. */
 void postmortem_cron_job_lines(struct document *document, const struct review *review);

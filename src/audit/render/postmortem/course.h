@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The course of an incident, as the rows of the first screen's table: the pods' outages, and what happened
- * between them. No row joins two facts. */
+ * The course of an incident or a range: the outages of its pods or components, and what happened between
+ * them. No row joins two facts. The page's first table and the sheet both show these rows. */
 #pragma once
 
 #include "audit/render/postmortem/review.h"
@@ -19,20 +19,29 @@ struct course_phase {
 };
 
 struct course_row {
-    enum course_kind { COURSE_EDIT, COURSE_OUTAGE, COURSE_EVENT } kind;
+    enum course_kind { COURSE_EDIT, COURSE_OUTAGE, COURSE_EVENT, COURSE_GAP } kind;
     int64_t since_us, last_us; /* the first and the last start that it stands for */
     size_t count, order;
-    char *text;
+    char *text;        /* of an edit: what follows its actions */
+    const char *pod;   /* the first that it is about, or NULL */
     bool is_essential; /* never left out */
-    bool is_earlier;   /* an edit from before the incident */
 
-    /* Of an outage. */
-    cJSON *pods;
-    const struct down_part *part;    /* NULL without member states */
-    const struct pod_outage *outage; /* only without them */
+    /* Of an edit. */
+    const struct action *actions;
+    size_t action_count;
+    bool is_earlier; /* from before the incident */
+
+    /* Of an outage, and of an event that stands for a time. Otherwise until_us is 0. */
     struct spread took;
     enum bound bound;
     int64_t until_us;
+    bool is_downtime; /* as the headline counts it, so not a routine start or stop */
+
+    /* Of an outage. It has one of the next three. */
+    const struct down_part *part;
+    const struct pod_outage *outage; /* without member states */
+    const struct component_down *component;
+    cJSON *pods;                 /* NULL for a component */
     struct course_phase *phases; /* in the order of their first starts */
     size_t phase_count;
     char *failures, *end;
@@ -42,13 +51,23 @@ struct course {
     const struct review *review;
     const struct incident *incident;
     const struct workload *workload; /* NULL without member states */
+    bool has_components; /* its outages are those of a GitLabCore */
     struct down_parts parts;
     struct course_row *rows; /* oldest first */
     size_t count, left_out;
 };
 
 struct course course_find(const struct review *review, const struct incident *incident);
+/* For a page: folds the rows that are alike, and leaves out the least important ones. */
+void course_shorten(struct course *course);
 void course_done(struct course *course);
+
+/* Takes the text. */
+struct course_row *course_add_row(struct course *course, enum course_kind kind, int64_t at_us, char *text);
+/* Oldest first. */
+int course_rows_compare(const struct course_row *left, const struct course_row *right);
+/* Whether the incident's start is known well enough to say how long before it an edit came. */
+bool course_has_known_start(const struct course *course);
 
 /* The changes to show, from shortly before the incident. Returns the first, and sets the end. */
 const struct action *course_actions(const struct review *review, const struct incident *incident,

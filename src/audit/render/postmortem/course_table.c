@@ -2,8 +2,12 @@
  *
  * The first screen's table. Six columns do not fit a terminal, so there each row is a field, with its time as
  * the label. */
+#include "audit/render/postmortem/components.h"
 #include "audit/render/postmortem/phrases.h"
 #include "audit/render/postmortem/sections.h"
+#include "audit/tell/incidents.h"
+
+enum { STATES_SHOWN = 5 };
 
 static char *spread_text(struct spread took, enum bound bound)
 {
@@ -20,11 +24,16 @@ static char *start_text(const struct review *review, const struct course_row *ro
                                             : xasprintf("%s to %s", first.text, last.text);
 }
 
-static void add_what(struct document *document, const struct course_row *row)
+static void add_what(struct document *document, const struct course *course, const struct course_row *row)
 {
     if (row->count > 1)
         document_text(document, "%zu × ", row->count);
-    document_text(document, "%s", row->text);
+    if (row->is_earlier && !row->actions->is_undated && course_has_known_start(course))
+        document_text(document, "%s before %s: ",
+                      phrase_duration(course->incident->time.since_us - row->since_us, BOUND_EXACT).text,
+                      incident_is_range(course->incident) ? "the report's start" : "the incident");
+    CLEANUP_FREE char *edit = row->actions ? actions_text(row->actions, row->action_count) : NULL;
+    document_text(document, "%s%s", edit ?: "", row->text);
 }
 
 /* The time of a folded row is that of its last repeat. */
@@ -66,14 +75,15 @@ static void add_phases(struct document *document, const struct course_row *row)
     document_markup(document, "</p>", "");
 }
 
-static void add_block(struct document *document, const struct review *review, const struct course_row *row)
+static void add_block(struct document *document, const struct course *course, const struct course_row *row)
 {
+    const struct review *review = course->review;
     CLEANUP_FREE char *took = spread_text(row->took, row->bound);
     CLEANUP_FREE char *pods = row->pods ? course_pods_text(row->pods) : NULL;
     struct phrase first = phrase_time(review, row->since_us), last = phrase_time(review, row->last_us);
     document_field(document, first.text);
     document_text(document, "%s%s", pods ?: "", pods ? ": " : "");
-    add_what(document, row);
+    add_what(document, course, row);
     if (!str_equal(first.text, last.text))
         document_text(document, ", last at %s", last.text);
     if (!pods)
@@ -84,14 +94,15 @@ static void add_block(struct document *document, const struct review *review, co
     add_end(document, review, row);
 }
 
-static void add_outage(struct document *document, const struct review *review, const struct course_row *row)
+static void add_outage(struct document *document, const struct course *course, const struct course_row *row)
 {
+    const struct review *review = course->review;
     CLEANUP_FREE char *start = start_text(review, row), *took = spread_text(row->took, row->bound);
     CLEANUP_FREE char *pods = course_pods_text(row->pods);
     document_cell(document, "%s", start);
     document_cell(document, "%s", pods);
     document_cell_begin(document);
-    add_what(document, row);
+    add_what(document, course, row);
     document_cell_end(document);
     document_cell(document, "%s", took);
     document_cell_begin(document);
@@ -102,40 +113,88 @@ static void add_outage(struct document *document, const struct review *review, c
     document_cell_end(document);
 }
 
-/* An edit during the incident is a response to it, and gets a color. An earlier one is only context. */
-static void add_between(struct document *document, const struct review *review, const struct course_row *row)
+static void add_paragraph(struct document *document, bool is_first, const char *text)
 {
-    CLEANUP_FREE char *start = start_text(review, row);
+    document_field(document, "");
+    document_markup(document, "<p>", is_first ? "" : "<br>");
+    document_text(document, "%s", text);
+    document_markup(document, "</p>", "");
+}
+
+static void add_states(struct document *document, const struct review *review,
+                       const struct component_down *down)
+{
+    for (size_t i = 0; i < MIN(down->state_count, STATES_SHOWN); i++) {
+        CLEANUP_FREE char *text = component_timed_state_text(review, &down->states[i]);
+        add_paragraph(document, i == 0, text);
+    }
+    if (down->state_count > STATES_SHOWN) {
+        CLEANUP_FREE char *rest =
+            xasprintf("and %s", phrase_count(down->state_count - STATES_SHOWN, "later state").text);
+        add_paragraph(document, false, rest);
+    }
+}
+
+static void add_component(struct document *document, const struct review *review, const struct course_row *row)
+{
+    const struct component_down *down = row->component;
+    CLEANUP_FREE char *end = down->is_ongoing ? xstrdup(row->end)
+        : xasprintf("%s%s %s", row->end, down->last->end ? " by" : "; last noted at", phrase_time(review, row->until_us).text);
+    struct phrase since = phrase_time(review, row->since_us), length = {"an unknown time"};
+    if (row->took.most_us >= US_PER_S)
+        length = phrase_duration(row->took.most_us, row->bound);
+    if (document->is_terminal) {
+        document_field(document, since.text);
+        document_text(document, "%s: short for %s", row->text, length.text);
+        add_states(document, review, down);
+        add_paragraph(document, false, end);
+        return;
+    }
+    document_cell(document, "%s", since.text);
+    document_cell(document, "%s", row->text);
+    document_cell_begin(document);
+    add_states(document, review, down);
+    document_cell_end(document);
+    document_cell(document, "%s", length.text);
+    document_cell(document, "%s", end);
+}
+
+/* An edit during the incident is a response to it, and gets a color. An earlier one is only context. */
+static void add_between(struct document *document, const struct course *course, const struct course_row *row)
+{
+    CLEANUP_FREE char *start = start_text(course->review, row);
     bool is_edit = row->kind == COURSE_EDIT;
     document_markup(document, is_edit && !row->is_earlier ? "<tr class=\"change\">" : "<tr>", "| ");
     document_markup(document, "<td class=\"short\">", "");
     document_text(document, "%s", start);
-    document_markup(document, "</td><td colspan=\"5\">", " | ");
+    document_markup(document, course->has_components ? "</td><td colspan=\"4\">" : "</td><td colspan=\"5\">", " | ");
     document_markup(document, is_edit ? "◆ " : "", is_edit ? "◆ | " : "| ");
-    add_what(document, row);
-    document_markup(document, "</td></tr>\n", " | | | |\n");
+    add_what(document, course, row);
+    document_markup(document, "</td></tr>\n", course->has_components ? " | | |\n" : " | | | |\n");
 }
 
 void postmortem_course(struct document *document, const struct course *course)
 {
-    static const char *const titles[] = {"Began", "Pod", "What happened", "Down for", "Where the time went",
+    static const char *const of_pods[] = {"Began", "Pod", "What happened", "Down for", "Where the time went",
                                          "End",   NULL};
+    static const char *const of_components[] = {"Began", "Component", "What was seen", "Short for", "End", NULL};
     if (course->count == 0)
         return;
     document_markup(document, "<div class=\"course\">", "");
-    document_table(document, titles);
+    document_table(document, course->has_components ? of_components : of_pods);
     for (const struct course_row *row = course->rows; row < course->rows + course->count; row++) {
-        if (document->is_terminal)
-            add_block(document, course->review, row);
+        if (row->component)
+            add_component(document, course->review, row);
+        else if (document->is_terminal)
+            add_block(document, course, row);
         else if (row->kind == COURSE_OUTAGE)
-            add_outage(document, course->review, row);
+            add_outage(document, course, row);
         else
-            add_between(document, course->review, row);
+            add_between(document, course, row);
     }
     document_table_end(document);
     document_markup(document, "</div>\n", "");
     if (course->left_out > 0)
-        document_note(document,
-                      "This leaves out %s. With --csv DIR, phases.csv and events.csv have all of them.",
+        document_note(document, "This leaves out %s. With --csv NAME.csv, the sheet has all of them.",
                       phrase_count(course->left_out, "row").text);
 }

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static const struct sheet_column error_columns[] = {
@@ -189,26 +190,21 @@ void postmortem_print_events(const struct review *review)
         audit_say(review->audit, "%s", review->caveats[i]);
 }
 
-static int write_rows(const struct review *review, const struct table *table, int fd, struct error **err)
+/* An existing file is replaced only by a complete one. Without a table, it gets the sheet. */
+static int write_file(const struct review *review, const struct table *table, const char *path, struct error **err)
 {
-    struct out out;
-    out_init(&out, fd);
-    print_rows(review, table, &out);
-    int r = out_flush(&out, err);
-    out_done(&out);
-    return r;
-}
-
-/* An existing file is replaced only by a complete one. */
-static int write_table(const struct review *review, const struct table *table, const char *directory,
-                       struct error **err)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/%s.csv", directory, table->name);
     CLEANUP_FREE char *temporary = xasprintf("%s.XXXXXX", path);
     CLEANUP_CLOSE int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0)
         return error_set_errno(err, errno, "cannot create %s", path);
-    int r = write_rows(review, table, fd, err);
+    struct out out;
+    out_init(&out, fd);
+    if (table)
+        print_rows(review, table, &out);
+    else
+        postmortem_summary(review, &out);
+    int r = out_flush(&out, err);
+    out_done(&out);
     if (r == 0 && rename(temporary, path) < 0)
         r = error_set_errno(err, errno, "cannot replace %s", path);
     if (r < 0)
@@ -216,7 +212,31 @@ static int write_table(const struct review *review, const struct table *table, c
     return r;
 }
 
-int postmortem_csv(const struct review *review, const char *directory, struct error **err)
+static int write_in(const char *directory, const struct review *review, const struct table *table, struct error **err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/%s.csv", directory, table ? table->name : "summary");
+    int r = real_make_directory(NULL, directory, NULL, err);
+    if (r == 0)
+        r = write_file(review, table, path, err);
+    return r < 0 ? error_wrap(err, -ERROR_FAILED, "--csv needs a writable directory") : 0;
+}
+
+bool postmortem_is_one_file(const char *target)
+{
+    const char *extension = strrchr(target, '.');
+    struct stat status;
+    return extension && strcasecmp(extension, ".csv") == 0 && !(stat(target, &status) == 0 && S_ISDIR(status.st_mode));
+}
+
+int postmortem_write_summary(const struct review *review, const char *target, struct error **err)
+{
+    if (!postmortem_is_one_file(target))
+        return write_in(target, review, NULL, err);
+    int r = write_file(review, NULL, target, err);
+    return r < 0 ? error_wrap(err, -ERROR_FAILED, "--csv needs a file in a writable directory") : 0;
+}
+
+int postmortem_write_tables(const struct review *review, const char *directory, struct error **err)
 {
     PRE(review->audit->look.format == SHEET_CSV);
     const struct table tables[] = {
@@ -242,10 +262,8 @@ int postmortem_csv(const struct review *review, const char *directory, struct er
          restart_row},
         {"gaps", {gap_columns, ARRAY_SIZE(gap_columns)}, review->caveat_count, gap_row},
     };
-    if (!*directory)
-        return error_set(err, ERROR_USAGE, "--csv needs a directory: check for an unset shell variable");
-    int r = real_make_directory(NULL, directory, NULL, err);
+    int r = 0;
     for (size_t i = 0; r == 0 && i < ARRAY_SIZE(tables); i++)
-        r = write_table(review, &tables[i], directory, err);
-    return r < 0 ? error_wrap(err, -ERROR_FAILED, "--csv needs a writable directory") : 0;
+        r = write_in(directory, review, &tables[i], err);
+    return r;
 }

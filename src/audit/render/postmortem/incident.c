@@ -233,27 +233,30 @@ static void add_other_incidents(struct document *document, const struct review *
     }
 }
 
-/* The lines, the picture and the table of a GitLabCore with an outage. */
-static void add_components(struct document *document, const struct review *review,
-                           const struct incident *subject)
+static void add_picture(struct document *document, const struct course *course)
 {
-    postmortem_component_lines(document, review, subject);
-    if (review->worst)
-        add_other_incidents(document, review);
-    postmortem_incident_chart(document, review, subject);
-    postmortem_component_table(document, review, subject);
+    const struct review *review = course->review;
+    if (!course->has_components && !review->worst && review_has_overview(review))
+        postmortem_overview(document, review);
+    else if (course->has_components || review->worst || course->incident->workload)
+        postmortem_incident_chart(document, review, course->incident);
+    else
+        postmortem_charts(document, review, NULL);
 }
 
+/* The lines and the table. The first screen has a picture between them. */
 static void add_course(struct document *document, const struct review *review, const struct incident *subject)
 {
     struct course course = course_find(review, subject);
-    postmortem_lines(document, &course);
-    if (!review->worst && review_has_overview(review))
-        postmortem_overview(document, review);
-    else if (review->worst || subject->workload)
-        postmortem_incident_chart(document, review, subject);
+    course_shorten(&course);
+    if (course.has_components)
+        postmortem_component_lines(document, review, subject);
     else
-        postmortem_charts(document, review, NULL);
+        postmortem_lines(document, &course);
+    if (course.has_components && subject == review->worst)
+        add_other_incidents(document, review);
+    if (subject == review->worst || incident_is_range(subject))
+        add_picture(document, &course);
     postmortem_course(document, &course);
     course_done(&course);
 }
@@ -266,10 +269,7 @@ void postmortem_opening(struct document *document, const struct review *review)
     if (review->worst)
         add_simultaneous(document, review);
     postmortem_cron_job_lines(document, review);
-    if (review_worst_component(review, subject))
-        add_components(document, review, subject);
-    else
-        add_course(document, review, subject);
+    add_course(document, review, subject);
     postmortem_remarks(document, review, subject);
     if (review->worst && review_has_overview(review) && !document->is_terminal) {
         document_heading(document, "All workloads, worst first");
@@ -317,14 +317,6 @@ void postmortem_incidents(struct document *document, const struct review *review
         CLEANUP_FREE char *headline = incident_headline(review, &review->ranked[i]);
         document_heading(document, headline);
         add_facts(document, review, &review->ranked[i]);
-        if (review_worst_component(review, &review->ranked[i])) {
-            postmortem_component_lines(document, review, &review->ranked[i]);
-            postmortem_component_table(document, review, &review->ranked[i]);
-            continue;
-        }
-        struct course course = course_find(review, &review->ranked[i]);
-        postmortem_lines(document, &course);
-        postmortem_course(document, &course);
-        course_done(&course);
+        add_course(document, review, &review->ranked[i]);
     }
 }

@@ -25,10 +25,12 @@ struct postmortem_request {
     const char *download; /* optional, for HTML: the URL of a link that saves the report */
     bool quotes_logs;
     bool is_csv;               /* only the events, to audit->out */
-    const char *csv_directory; /* optional; created if it is missing. audit->look must be CSV */
+    /* Optional: NAME.csv for the sheet, or else a directory for all tables, which is created if it is missing.
+     * audit->look must be CSV. */
+    const char *csv_target;
 };
 
-/* Appends the report to out; without one, writes only the CSV files. -ERROR_USAGE unless the request names
+/* Appends the report to out. -ERROR_USAGE unless the request names
  * exactly one subject, -ERROR_NOT_FOUND if no journal knows it. */
 int audit_postmortem(struct audit *audit, const struct postmortem_request *request, struct buf *out,
                      struct error **err);

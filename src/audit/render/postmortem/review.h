@@ -53,6 +53,11 @@ struct review {
     struct gap *gaps;
     const char **gap_texts; /* one for each */
     const char **caveats;   /* sentences on what the journals do not cover */
+    struct blank { /* a caveat on a time that is in none of the gaps, such as that before the oldest journal */
+        int64_t since_us, until_us; /* 0: until now */
+        const char *text;
+    } *blanks;
+    size_t blank_count;
     size_t operation_count, activity_count, problem_count, gap_count, caveat_count, downtime_count;
     size_t
         downtime_row_count; /* with the workloads that were only starting or at 0 replicas, which come last */
@@ -73,6 +78,8 @@ void review_find_caveats(struct review *review);
 int review_keep_one_cluster(struct review *review, struct part_ref asked, const char *known,
                             struct error **err);
 
+/* This time of one workload, as a range. */
+struct incident review_make_range(const struct review *review, struct workload_time time);
 /* Its members were recorded within the scope. */
 bool review_has_workload(const struct review *review, const struct workload *workload);
 /* The first time in the range in which a controller that the report lacks had its pods, or NULL. */
@@ -90,6 +97,12 @@ bool review_is_all_past(const struct review *review);
 static inline bool review_has_overview(const struct review *review)
 {
     return review->workload_count > 1;
+}
+
+/* It stands for a time range, in the shape of an incident. */
+static inline bool incident_is_range(const struct incident *incident)
+{
+    return incident->sign_count == 0;
 }
 
 /* It covers several objects. */

@@ -60,6 +60,12 @@ void postmortem_incidents(struct document *document, const struct review *review
 void postmortem_charts(struct document *document, const struct review *review, const char *heading);
 void postmortem_tables(struct document *document, const struct review *review);
 
-int postmortem_csv(const struct review *review, const char *directory, struct error **err);
+/* The sheet, as CSV for a spreadsheet. */
+void postmortem_summary(const struct review *review, struct out *out);
+/* target is the argument of --csv. */
+int postmortem_write_summary(const struct review *review, const char *target, struct error **err);
+int postmortem_write_tables(const struct review *review, const char *directory, struct error **err);
+/* Whether target names the sheet alone, and no directory. */
+bool postmortem_is_one_file(const char *target);
 /* To audit->out, with the caveats as remarks. */
 void postmortem_print_events(const struct review *review);

@@ -1,0 +1,78 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The one sheet of `postmortem --csv NAME.csv`, for the recorded days and the journals of a release.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=../../lib/checks.sh
+. tests/lib/checks.sh
+audit=$(realpath "${NEOSET_BUILD:-build/gcc}/neoset-audit")
+scratch=$(mktemp -d) || exit 1
+trap 'rm -rf "$scratch"' EXIT
+for day in in-place repair-at-zero ordinary-0.10 found-crashing; do gzip -d <"tests/golden/days/$day.db.gz" >"$scratch/$day.db"; done
+cp tests/golden/journal-0.13/*.db "$scratch"
+cd "$scratch" || exit 1
+export XDG_STATE_HOME=$scratch/state
+
+write() { "$audit" postmortem -o markdown --csv sheet.csv "$@" >page.md 2>/dev/null; }
+ask() { sqlite3 :memory: '.import --csv sheet.csv sheet' "$1"; }
+
+write --for neo/db --journal in-place.db
+is "a byte order mark and twelve columns" $'\xef\xbb\xbf'"when_utc,namespace,workload,pod,what_happened,who,seconds_down,bound,\
+where_the_time_went,how_it_ended,ended_utc,kind" "$(head -n 1 sheet.csv | tr -d '"\r')"
+is "each change says what changed, who did it and how it ended" "created NeoSet db|helm|completed
+deployed image 1 -> 2. Change cause: Release 2|helm|completed
+requested the resize (data 1Gi -> 2Gi)|helm|completed
+deployed image 2 -> crash. Change cause: Release 3|helm|rolled back, after Error
+rolled back image crash -> 2|neosetctl|completed" "$(ask "SELECT what_happened, who, how_it_ended FROM sheet WHERE kind = 'change'")"
+is "a crash" "2027-01-02 19:33:27|shop|NeoSet/db|db-1|container db exited with code 3||12|exact|12.2s waiting for a restart|\
+Ready: the same pod|2027-01-02 19:33:39|outage" "$(ask 'SELECT * FROM sheet WHERE seconds_down = 12')"
+is "the incident has the page's headline" "Incident: $(sed -n 's/^## //p' page.md | head -n 1)" \
+    "$(ask "SELECT what_happened FROM sheet WHERE kind = 'incident'")"
+
+"$audit" postmortem --for neo/db --journal in-place.db --csv tables >/dev/null
+check "a directory has the same file" cmp sheet.csv tables/summary.csv
+mkdir old.csv && "$audit" postmortem --for neo/db --journal in-place.db --csv old.csv >/dev/null
+check "so has one whose name ends in .csv" cmp sheet.csv old.csv/summary.csv
+is_like "a missing directory is an error" "*cannot create none/a.csv*" \
+    "$("$audit" postmortem --for neo/db --journal in-place.db --csv none/a.csv 2>&1)"
+TZ=JST-9 write --for neo/db --journal in-place.db --local
+is "--local names its zone" "2027-01-03 04:33:27" "$(ask 'SELECT when_local FROM sheet WHERE seconds_down = 12')"
+
+write --for neo/db --journal in-place.db --since 2027-01-02T19:34:00Z --until 2027-01-02T19:35:00Z
+is "a time without trouble has one row, beside the changes that the page shows from before it" \
+    "2027-01-02 19:34:00|No incident was recorded. db was Ready throughout|2027-01-02 19:35:00" \
+    "$(ask "SELECT when_utc, what_happened, ended_utc FROM sheet WHERE when_utc >= '2027-01-02 19:34'")"
+
+write -n five --journal repair-at-zero.db
+is "a crash, the time at 0 replicas and the start add up to the incident" "339 140 11" \
+    "$(ask "SELECT seconds_down FROM sheet WHERE kind = 'outage'" | xargs)"
+is "each gap is a row" $'2027-01-02 19:06:22|2027-01-02 19:07:25\n2027-01-02 19:14:38|' \
+    "$(ask "SELECT when_utc, ended_utc FROM sheet WHERE kind = 'gap'")"
+write -A --journal found-crashing.db
+is "an outage without an end" "269|at_least|" "$(ask "SELECT seconds_down, bound, ended_utc FROM sheet WHERE kind = 'outage'")"
+
+write -n flapping --journal ordinary-0.10.db
+check "the page folds a flapping pod's outages" grep -q ' × stopped being Ready' page.md
+is "the sheet has each" "$("$audit" export outages -n flapping --journal ordinary-0.10.db -o name 2>/dev/null | wc -l)" \
+    "$(ask "SELECT count(*) FROM sheet WHERE kind = 'outage'")"
+
+write -A --journal controller-0.db --journal gitlab.db --journal recorder.db --journal neosetctl.db
+is "several kinds of workload" "GitLabCore/gitlab NeoSet/cache NeoSet/db StatefulSet/log" \
+    "$(ask "SELECT DISTINCT workload FROM sheet WHERE kind = 'outage' ORDER BY 1" | xargs)"
+is "a component" "Deployment gitlab-webservice had no Ready replica for at least 7.7s|7|at_least|recovered" \
+    "$(ask "SELECT what_happened, seconds_down, bound, how_it_ended FROM sheet WHERE kind = 'outage' AND namespace = 'gitlab'")"
+is_like "an edit is not named after its hooks" "requested the install (*9.8.4)" \
+    "$(ask "SELECT what_happened FROM sheet WHERE kind = 'change' AND namespace = 'gitlab' LIMIT 1")"
+is "a recorder that stopped is a gap" 1 "$(ask "SELECT count(*) FROM sheet WHERE where_the_time_went LIKE '%the recorder has stopped%'")"
+check "the rows are in order of time" sort -c <(ask 'SELECT when_utc FROM sheet')
+is "no row stands twice" "$(ask 'SELECT count(*) FROM sheet')" "$(ask 'SELECT count(*) FROM (SELECT DISTINCT * FROM sheet)')"
+
+for name in =1+1 12345678901234567890 1e5 dec-1 TRUE; do
+    cp in-place.db named.db
+    sqlite3 named.db "$(sqlite3 named.db "SELECT 'DROP TRIGGER ' || name || ';' FROM sqlite_schema WHERE type = 'trigger'")
+        UPDATE entry SET detail = replace(detail, '\"actor\":\"helm\"', '\"actor\":\"$name\"')"
+    write --for neo/db --journal named.db --csv-raw
+    is "the user $name stays text" "'$name" "$(ask "SELECT who FROM sheet WHERE kind = 'change' LIMIT 1")"
+done
+
+report
