@@ -11,6 +11,7 @@
 struct ctl_converge {
     struct ctl_server *server;
     struct ctl_session *session; /* of a command with several objects, which closes it; or NULL */
+    cJSON *shared_lists;         /* of a command that only plans, as in drive_options; or NULL */
     struct out *out;
     const struct sheet_look *look;
     const char *namespace;

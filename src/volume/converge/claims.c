@@ -18,10 +18,10 @@ static bool has_passed_dry_run(const struct converge *converge, const struct vol
     return str_equal(json_str(converge->checked, claim->name), claim->to);
 }
 
-size_t next_to_check(const struct converge *converge)
+size_t next_to_check(const struct converge *converge, size_t first)
 {
     const struct volume_items *claims = &converge->decision.claims;
-    size_t i = 0;
+    size_t i = first;
     while (i < claims->count && has_passed_dry_run(converge, &claims->items[i]))
         i++;
     return i;
@@ -94,6 +94,16 @@ static void take_rejected_dry_run(struct converge *converge, enum claim_check_ve
                            exceeds_quota ? quota_advice(converge) : ""));
 }
 
+/* The snapshot and the decision are unchanged, so the other checks of choose_expansion() wait for the last
+ * PVC. */
+static void take_passed_dry_run(struct converge *converge)
+{
+    json_set_str(converge->checked, claim_now(converge)->name, claim_now(converge)->to);
+    converge->claim = next_to_check(converge, converge->claim + 1);
+    if (converge->claim == converge->decision.claims.count)
+        choose_expansion(converge);
+}
+
 void take_claim_check(struct converge *converge, const struct kube_answer *answer)
 {
     enum claim_check_verdict verdict = claim_check_result(answer);
@@ -111,8 +121,7 @@ void take_claim_check(struct converge *converge, const struct kube_answer *answe
         str_replace(&converge->check_message, answer->summary);
         converge->check_step = 1;
     } else if (verdict == CLAIM_CHECK_PASSED) {
-        json_set_str(converge->checked, claim_now(converge)->name, claim_now(converge)->to);
-        choose_expansion(converge);
+        take_passed_dry_run(converge);
     } else if (verdict == CLAIM_CHECK_CONFLICT && ++converge->conflicts < CONFLICTS_MAX) {
         converge_wait(converge, 0, NULL);
     } else {

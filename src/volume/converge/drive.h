@@ -26,6 +26,9 @@ struct drive_options {
     /* Whether the namespace has a StatefulSet of this name. If given, the drive lists only the objects with
      * the StatefulSet's labels wherever that suffices (drive_scope.c). May be NULL. */
     bool (*has_statefulset)(void *context, const char *name);
+    /* An object in which plans of several StatefulSets, one after the other, share the lists of their first
+     * snapshots. It must outlive them. May be NULL. */
+    cJSON *shared_lists;
     /* Called before each read. phrase is the reason for waiting, or NULL. Returning false ends the run with
      * ERROR_CANCELLED. May be NULL. */
     bool (*looks)(void *context, const char *phrase);

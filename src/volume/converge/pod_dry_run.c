@@ -12,23 +12,50 @@
  */
 #define ROUND_US (20 * US_PER_S)
 
+struct queued_pod {
+    const cJSON *pod;
+    int64_t created_us;
+    size_t position; /* in the list */
+};
+
+static int compare_ages(const void *a, const void *b)
+{
+    const struct queued_pod *left = a, *right = b;
+    return COMPARE(left->created_us, right->created_us) ?: COMPARE(left->position, right->position);
+}
+
 /* A round may run out of time before all pods are checked. The oldest goes first, because it is the most
  * likely to predate an admission rule. */
-static const cJSON *oldest_unchecked_pod(const struct converge *converge)
+static void queue_pods(struct converge *converge)
 {
-    bool is_out_of_time = converge->pod_passed_boot_us - converge->round_boot_us >= ROUND_US;
-    const cJSON *pod = NULL, *oldest = NULL;
-    cJSON_ArrayForEach (pod, converge->snapshot->pods) {
+    const cJSON *pods = converge->snapshot->pods, *pod = NULL;
+    struct pod_queue *queue = &converge->unchecked_pods;
+    free(queue->items);
+    *queue =
+        (struct pod_queue){.items = xcalloc((size_t)cJSON_GetArraySize(pods) + 1, sizeof(*queue->items))};
+    cJSON_ArrayForEach (pod, pods) {
         if (!orphan_check_is_due(converge->snapshot->set, pod, converge->passed_pods))
             continue;
+        queue->items[queue->count] = (struct queued_pod){pod, kube_object_created_us(pod), queue->count};
+        queue->count++;
+    }
+    SORT(queue->items, queue->count, compare_ages);
+}
+
+static const cJSON *oldest_unchecked_pod(struct converge *converge)
+{
+    bool is_out_of_time = converge->pod_passed_boot_us - converge->round_boot_us >= ROUND_US;
+    struct pod_queue *queue = &converge->unchecked_pods;
+    if (!queue->items || !converge->passed_pods)
+        queue_pods(converge);
+    for (; queue->next < queue->count; queue->next++) {
+        const cJSON *pod = queue->items[queue->next].pod;
         /* A pod that could not be annotated is likely to reject the garbage collector's update too, so it is
          * checked however late it is. */
-        if (is_out_of_time && !safeguard_was_rejected(converge, pod))
-            continue;
-        if (!oldest || kube_object_created_us(pod) < kube_object_created_us(oldest))
-            oldest = pod;
+        if (!is_out_of_time || safeguard_was_rejected(converge, pod))
+            return pod;
     }
-    return oldest;
+    return NULL;
 }
 
 bool choose_pod_check(struct converge *converge)
@@ -84,6 +111,7 @@ void take_pod_check(struct converge *converge, const struct kube_answer *respons
     converge->pod_passed_boot_us = boot_us;
     converge->passed_pods = converge->passed_pods ?: json_new_object();
     json_add_bool(converge->passed_pods, kube_object_uid(converge->object), true);
+    converge->unchecked_pods.next++;
     if (str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set)))
         choose_delete(converge);
     else

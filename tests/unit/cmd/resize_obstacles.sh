@@ -92,4 +92,13 @@ write_sets 1Gi new
 says 2 'give -n ci or -n default' apply -f "$file"
 POD_NAMESPACE=default says 0 'default created' apply -f "$file"
 
+pod_lists() { grep -c '"verb":"list".*"userAgent":"neosetctl.*"resource":"pods"' "$scratch/audit"; }
+write_sets 1Gi first second third
+kubectl apply --server-side -f "$file" >/dev/null
+kubectl wait --for=jsonpath='{.status.readyReplicas}'=1 -f "$file" --timeout=120s >/dev/null
+write_sets 2Gi first second third
+before=$(pod_lists)
+says 0 'data-first-0.*data-second-0.*data-third-0' resize plan -f "$file"
+is 'a plan of three StatefulSets lists the pods once' 1 $(($(pod_lists) - before))
+
 report
