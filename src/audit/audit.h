@@ -121,6 +121,7 @@ struct audit_filter {
     bool overlaps;     /* match those under way in the time range, not only those begun in it */
     bool ids_only;     /* the caller reads only ids, so a summary may be left out */
     bool joins_halves; /* leave out operations with is_first_half */
+    bool joins_transfers; /* the same for is_transfer_part */
     /* Optional. True if the caller needs only the begin entry of this operation. */
     bool (*is_routine)(const void *context, const struct journal_operation_record *operation);
     const void *context;

@@ -86,6 +86,8 @@
 #define STARTING_US (10 * US_PER_S)
 /* Signs less far apart are one incident, unless the user changed the workload between them. */
 #define INCIDENTS_APART_US (600 * US_PER_S)
+/* A scale to 0 this soon after a crash is its repair, even if the pod was Ready again in between. */
+#define REPAIR_AT_ZERO_US (60 * US_PER_S)
 /* The deletion of a workload ends its outages, and its pods follow within this time. */
 #define PODS_FOLLOW_US (10 * US_PER_S)
 /* A failure that begins this soon after a rollout is part of its verdict. */

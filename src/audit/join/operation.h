@@ -81,6 +81,7 @@ struct whole_operation {
     bool is_troubled;
     bool is_retry;      /* that revision had never worked, so this is no rollback */
     bool is_first_half; /* an undo before its rollout, or an orphan delete before its recreation */
+    bool is_transfer_part; /* another operation stands for its adoption or resize; see judge/transfers.h */
     struct release_verdict verdict;
     const char *reason; /* the distinct troubles, or else `failure` */
     int64_t absent_us;  /* of an interrupted resize: how long the StatefulSet was deleted */

@@ -3,6 +3,7 @@
 
 #include "audit/join/change.h"
 #include "audit/judge/older.h"
+#include "audit/judge/transfers.h"
 #include "audit/judge/trouble.h"
 #include "audit/load/requests.h"
 #include "journal/history.h"
@@ -123,7 +124,9 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
                         .hold = operation->hold,
                         .changed_us = operation->changed_us,
                         .operation = operation->parts[0]});
-    action->is_creation = begins_creation(operation) || str_equal(record->kind, "adopt") ||
+    transfers_describe(incidents, operation, action);
+    bool adopts = str_equal(record->kind, "adopt") && action->transfer.way != WAY_TO_STATEFULSET;
+    action->is_creation = begins_creation(operation) || adopts || action->transfer.way == WAY_TO_NEOSET ||
                           operation_is_installation(operation);
     action->is_partial = !operation->journal->is_neosetctl &&
                          (str_equal(record->object, "GitLabCore") || str_equal(record->kind, "hooks"));
@@ -177,7 +180,7 @@ static bool continues(const struct action *edit, const struct action *next)
 static bool recreates(const struct action *edit, const struct action *next)
 {
     bool orphans = edit->is_deletion && edit->keeps_pods, adopts = next->keeps_pods && !next->is_deletion;
-    if (!orphans || !adopts || workload_compare(&edit->time, &next->time) != 0)
+    if (!orphans || !adopts || edit->transfer.is_twin || workload_compare(&edit->time, &next->time) != 0)
         return false;
     return next->time.since_us - edit->time.since_us < PLANNED_OUTAGE_MAX_US;
 }
@@ -214,6 +217,7 @@ void actions_sort(struct incidents *incidents)
 void actions_merge(struct incidents *incidents)
 {
     actions_sort(incidents);
+    transfers_join(incidents);
     size_t kept = 0;
     for (size_t i = 0; i < incidents->action_count; i++) {
         struct action next = incidents->actions[i], *edit = find_continued(incidents->actions, kept, &next);

@@ -120,6 +120,21 @@ static void extend_to_first_loss(const struct incidents *incidents, struct incid
         incident->time.since_us = MAX(level->short_us, incident[-1].time.until_us);
 }
 
+/* Example: a crashing pod has no probe, and is Ready for a moment just when its user scales it to 0. Returns when
+ * the workload was well after that, or 0. */
+static int64_t find_repair_end_us(const struct incident *incident, const struct sign *crash)
+{
+    if (!incident->workload || crash->exit_code == NOT_KNOWN)
+        return 0;
+    const struct ready_levels *levels = &incident->workload->levels;
+    int64_t until_us = crash->time.until_us;
+    for (const struct ready_level *level = levels_from(levels, until_us);
+         level && level->since_us <= until_us + REPAIR_AT_ZERO_US; level = levels_next(levels, level))
+        if (level->replicas == 0 && level->is_unwell)
+            return level->well_us;
+    return 0;
+}
+
 /* An incident lasts until a member serves and the workload is not short. */
 static void extend_to_recovery(struct incident *incident, const struct sign *sign)
 {
@@ -127,6 +142,7 @@ static void extend_to_recovery(struct incident *incident, const struct sign *sig
     const struct ready_level *level =
         sign->down ? NULL : find_short(incident, sign->time.until_us - SAME_CHANGE_US);
     int64_t well_us = level ? MAX(level->well_us, sign->well_us) : sign->well_us;
+    well_us = MAX(well_us, find_repair_end_us(incident, sign));
     if (well_us <= incident->time.until_us + SAME_CHANGE_US)
         return;
     const struct ready_levels *levels = &incident->workload->levels;

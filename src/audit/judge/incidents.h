@@ -5,6 +5,7 @@
  * deploy/docs/reference/postmortem.md has the rules. */
 #pragma once
 
+#include "audit/join/change.h"
 #include "audit/join/faults.h"
 #include "audit/join/members/downtime.h"
 #include "audit/join/members/members.h"
@@ -68,6 +69,17 @@ static inline bool sign_has_interval(const struct sign *sign)
     return sign->outage || sign_is_of_primary(sign);
 }
 
+/* An action's part in an adoption, its undo or a resize; see transfers.h. */
+struct transfer {
+    enum way way;
+    const char *old_uid;     /* of the set that was deleted, or NULL */
+    struct part_ref request; /* as in operation */
+    bool is_command;         /* the operation of whoever deleted that set */
+    bool is_arrival;         /* an operation of the new set */
+    bool is_twin;            /* the workload of the other kind has an action for the same transfer */
+    const struct action *first; /* that stands for it; only valid within transfers_join() */
+};
+
 /* A user's change, or a repair. It lasts as long as its operation. */
 struct action {
     struct workload_time time;
@@ -95,6 +107,7 @@ struct action {
     bool has_recovered;   /* from that, without another release */
     struct part_ref edit; /* the undo that began this rollout, or the delete before this recreation */
     struct rollout_hold hold;
+    struct transfer transfer;
     int64_t changed_us;        /* see HISTORY_CHANGED_US */
     struct part_ref operation; /* id 0: none */
 };

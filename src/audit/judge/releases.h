@@ -14,7 +14,7 @@
 struct release {
     struct part_ref operation; /* its first part */
     struct release_verdict verdict;
-    bool is_retry, is_first_half;      /* as in operation */
+    bool is_retry, is_first_half, is_transfer_part;      /* as in operation */
     bool may_lack_outages;             /* it lasted beyond the time that was read */
     const char *old_image, *new_image; /* of a workload that was deleted and created again */
     bool is_guess;                     /* the row is that of a trouble note, which reports leave out */

@@ -88,6 +88,6 @@ char *phrase_release(const cJSON *release)
     if (!json_int64(release, HISTORY_REVISION, &number))
         return NULL;
     const char *chart = json_str(release, HISTORY_CHART);
-    return chart ? xasprintf("revision %" PRId64 " (%s)", number, chart)
+    return chart ? xasprintf("revision %" PRId64 " of the pod template (%s)", number, chart)
                  : xasprintf("revision %" PRId64, number);
 }

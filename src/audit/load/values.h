@@ -40,6 +40,6 @@ char *phrase_change(const char *from, const char *to);
 char *phrase_field(const cJSON *field, const char *known);
 /* The changed fields in the detail of an edit, or NULL. The caller frees it. */
 char *phrase_fields(const cJSON *detail);
-/* A release in a column: "revision 3 (ledger-1.2.0)". release is a HISTORY_RELEASE. The caller frees the
+/* A release in a column: "revision 3", or beside a chart, where that would read as Helm's, "revision 3 of the pod template (ledger-1.2.0)". release is a HISTORY_RELEASE. The caller frees the
  * result, which is NULL without one. */
 char *phrase_release(const cJSON *release);

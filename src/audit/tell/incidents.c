@@ -108,6 +108,10 @@ static char *action_predicate(const struct action *action, enum wording wording)
                                            {HISTORY_KIND_RESUME, "resumed"}};
     const char *kind = action->kind, *owner = action->time.owner, *name = owner_name(owner);
     CLEANUP_FREE char *object = xasprintf("%.*s %s", (int)strcspn(owner, "/"), owner, name);
+    if (action->transfer.way == WAY_TO_NEOSET)
+        return xasprintf("adopted StatefulSet %s as a NeoSet", name);
+    if (action->transfer.way == WAY_TO_STATEFULSET)
+        return xasprintf("turned NeoSet %s into a StatefulSet (" KIND_UNDO_ADOPTION ")", name);
     if (action->keeps_pods && !action->is_deletion)
         return xasprintf("recreated %s over its pods%s%s%s", object,
                          str_equal(kind, "resize") ? ", to resize their volumes" : "",

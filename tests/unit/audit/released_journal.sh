@@ -88,8 +88,12 @@ correct_outage_end() {
     sed -i -e '/cache-1/s/15:28:01.000000Z",0.000000,/15:28:01.261685Z",0.261685,/' "$scratch/0.10/outages.csv"
 }
 
+# Up to 0.13, a revision beside a chart's name read as Helm's.
+correct_revisions() { sed -i -E 's/(revision [0-9]+) \(/\1 of the pod template (/g' "$scratch/$1"/{operations,incidents}.csv; }
+
 for version in 0.{2..13}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
+    correct_revisions "$version" 2>/dev/null
     [ "$version" != 0.9 ] || correct_downtime
     [ "$version" != 0.4 ] || correct_lost_node
     [ "$version" != 0.10 ] || correct_incident_end

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 audit=$(realpath "${NEOSET_BUILD:-build/gcc}/neoset-audit")
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-for day in in-place repair-at-zero ordinary-0.10 found-crashing; do gzip -d <"tests/golden/days/$day.db.gz" >"$scratch/$day.db"; done
+for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl; do gzip -d <"tests/golden/days/$day.db.gz" >"$scratch/$day.db"; done
 cp tests/golden/journal-0.13/*.db "$scratch"
 cd "$scratch" || exit 1
 export XDG_STATE_HOME=$scratch/state
@@ -51,6 +51,42 @@ is "each gap is a row" $'2027-01-02 19:06:22|2027-01-02 19:07:25\n2027-01-02 19:
 write -A --journal found-crashing.db
 is "an outage without an end" "269|at_least|" "$(ask "SELECT seconds_down, bound, ended_utc FROM sheet WHERE kind = 'outage'")"
 
+write -A --journal found-crashing.db --live found-crashing.db
+is_like "an outage that a running process records is ongoing" "Incident: db * was down for at least * (ongoing)|ongoing" \
+    "$(ask "SELECT what_happened, how_it_ended FROM sheet WHERE kind = 'incident'")"
+is "incidents.csv says what changed" "deployed image 2 -> crash" \
+    "$("$audit" export incidents --journal in-place.db -o jsonl 2>/dev/null | jq -r .what_changed)"
+
+changes() { ask "SELECT who, what_happened FROM sheet WHERE kind = 'change'"; }
+write --for neo/db --journal transfers.db
+is "a resize, an adoption and its undo are one row each" "people|created StatefulSet db
+neosetctl|recreated StatefulSet db over its pods, to resize their volumes: data 1Gi -> 2Gi
+neosetctl|adopted StatefulSet db as a NeoSet
+neosetctl|turned NeoSet db into a StatefulSet (adopt --undo)" "$(changes)"
+write --for neo/db --journal transfers.db --journal transfers-neosetctl.db
+is "also with the user's journal" "people|created StatefulSet db
+admin|requested the resize (data 1Gi -> 2Gi), and requested the apply
+admin|adopted StatefulSet db as a NeoSet
+admin|turned NeoSet db into a StatefulSet (adopt --undo)" "$(changes)"
+write --for neo/cache --journal controller-0.db --journal neosetctl.db
+is "and with the journals of 0.13" "person|adopted StatefulSet cache as a NeoSet
+person|deployed image 1 -> 2
+person|turned NeoSet cache into a StatefulSet (adopt --undo)" "$(changes)"
+list() { "$audit" list --journal transfers.db "$@" 2>/dev/null; }
+is_like "and in list" "*adopt --undo: NeoSet db -> StatefulSet db*adopt: StatefulSet db -> NeoSet db*resize: 1Gi -> 2Gi*" "$(list -o short)"
+is "in a pipe, with a limit, and whole as data" "ID 68 28 24 4, ID 68 28 24, 8" \
+    "$(list | cut -d ' ' -f 1 | xargs), $(list --limit 3 | cut -d ' ' -f 1 | xargs), $(list -o jsonl | wc -l)"
+
+change() { # JOURNAL SQL
+    sqlite3 "$1" "$(sqlite3 "$1" "SELECT 'DROP TRIGGER ' || name || ';' FROM sqlite_schema WHERE type = 'trigger'") $2"
+}
+# The second run begins with its clock a day behind, and notes the API server's time.
+cp repair-at-zero.db clock.db
+change clock.db "UPDATE entry SET at_us = at_us - 86400000000 WHERE seq BETWEEN 28 AND 31;
+    UPDATE entry SET action = 'server-time', detail = '{\"started_us\":1798916845090396}' WHERE seq = 31"
+write -n five --journal clock.db --since 2027-01-02T19:06:30Z --until 2027-01-02T19:07:00Z
+is "a wrong clock hides no gap" "2027-01-02 19:06:22|2027-01-02 19:07:25" "$(ask "SELECT when_utc, ended_utc FROM sheet WHERE kind = 'gap'")"
+
 write -n flapping --journal ordinary-0.10.db
 check "the page folds a flapping pod's outages" grep -q ' × stopped being Ready' page.md
 is "the sheet has each" "$("$audit" export outages -n flapping --journal ordinary-0.10.db -o name 2>/dev/null | wc -l)" \
@@ -69,8 +105,7 @@ is "no row stands twice" "$(ask 'SELECT count(*) FROM sheet')" "$(ask 'SELECT co
 
 for name in =1+1 12345678901234567890 1e5 dec-1 TRUE; do
     cp in-place.db named.db
-    sqlite3 named.db "$(sqlite3 named.db "SELECT 'DROP TRIGGER ' || name || ';' FROM sqlite_schema WHERE type = 'trigger'")
-        UPDATE entry SET detail = replace(detail, '\"actor\":\"helm\"', '\"actor\":\"$name\"')"
+    change named.db "UPDATE entry SET detail = replace(detail, '\"actor\":\"helm\"', '\"actor\":\"$name\"')"
     write --for neo/db --journal named.db --csv-raw
     is "the user $name stays text" "'$name" "$(ask "SELECT who FROM sheet WHERE kind = 'change' LIMIT 1")"
 done

@@ -812,9 +812,11 @@ static void every_kind_of_note_is_an_event_or_bookkeeping(void **state)
     write_each_note(*state, "src/journal/write/retention.h", kinds);
     assert_true(cJSON_GetArraySize(kinds) >= 11);
     for (const cJSON *kind = kinds->child; kind; kind = kind->next) {
-        bool is_bookkeeping =
-            str_equal(kind->string, "clock-jump") || str_equal(kind->string, "bodies-dropped") ||
-            str_equal(kind->string, HISTORY_NOTE_RECORDING) || str_equal(kind->string, HISTORY_NOTE_BASELINE);
+        bool is_bookkeeping = str_equal(kind->string, "clock-jump") ||
+                              str_equal(kind->string, "bodies-dropped") ||
+                              str_equal(kind->string, HISTORY_NOTE_RECORDING) ||
+                              str_equal(kind->string, HISTORY_NOTE_BASELINE) ||
+                              str_equal(kind->string, HISTORY_NOTE_SERVER_TIME);
         CLEANUP_FREE char *row = xasprintf("%sZ\",\"%s\",", is_bookkeeping ? "!" : "", kind->string);
         EXPECT(exported_events(*state, (struct audit_filter){0}),
                str_equal(kind->string, HISTORY_NOTE_STANDBY) ? "Another controller led"

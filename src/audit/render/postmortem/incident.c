@@ -84,9 +84,10 @@ char *incident_headline(const struct review *review, const struct incident *inci
                                   ? xasprintf(", and %s for %s", harms[1].headline,
                                               phrase_duration(harms[1].duration_us, harms[1].bound).text)
                                   : NULL;
-    return xasprintf("%s %s for %s%s%s%s", name, harms->headline,
+    bool is_ongoing = !incident->has_end && review_is_ongoing(review, time->until_us);
+    return xasprintf("%s %s for %s%s%s%s%s", name, harms->headline,
                      phrase_duration(harms->duration_us, harms->bound).text, next ?: "", loss ? ", and " : "",
-                     loss ?: "");
+                     loss ?: "", is_ongoing ? " (ongoing)" : "");
 }
 
 /* Follows each statement that no outage was seen. */

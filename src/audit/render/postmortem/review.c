@@ -54,6 +54,19 @@ size_t review_rank(const struct review *review, const struct whole_operation *op
     return rank;
 }
 
+bool review_is_ongoing(const struct review *review, int64_t until_us)
+{
+    if (until_us < review->known_until_us - SLACK_US || review_ends_before(review, until_us) ||
+        review->audit->now_us - review->known_until_us >= SILENT_US)
+        return false;
+    for (size_t i = 0; i < review->audit->count; i++) {
+        const struct audit_journal *journal = &review->audit->journals[i];
+        if (journal->meta->lives && !journal->is_neosetctl && audit_reads(review->audit, journal))
+            return true;
+    }
+    return false;
+}
+
 const struct whole_operation *review_find_operation(const struct review *review, struct part_ref part)
 {
     for (size_t i = 0; part.id != 0 && i < review->operation_count; i++)

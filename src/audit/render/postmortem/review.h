@@ -117,6 +117,9 @@ static inline bool review_overlaps(const struct review *review, int64_t since_us
            (review->scope.until_us == 0 || since_us < review->scope.until_us);
 }
 
+/* What lasted until this time still goes on: a running process records it, and the report covers now. */
+bool review_is_ongoing(const struct review *review, int64_t until_us);
+
 /* By --until. */
 static inline bool review_ends_before(const struct review *review, int64_t at_us)
 {

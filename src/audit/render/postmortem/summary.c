@@ -130,7 +130,8 @@ static void add_course_row(struct sorted_rows *rows, const struct course *course
                            const struct course_row *row)
 {
     if (row->kind == COURSE_EDIT) {
-        add_edit(rows, row);
+        if (!row->actions->transfer.is_twin || row->action_count > 1)
+            add_edit(rows, row);
         return;
     }
     const struct workload_time *of = &course->incident->time;
@@ -201,8 +202,9 @@ static void add_incident(struct sorted_rows *rows, const struct review *review,
     CLEANUP_FREE char *first = xasprintf("First sign: %.*s", length, sign);
     struct workload_time time = incident->time;
     time.until_us = incident->has_end ? time.until_us : 0;
+    const char *open = review_is_ongoing(review, incident->time.until_us) ? "ongoing" : "no end recorded";
     add_line(rows, (struct line){"incident", time, SAME_CHANGE_US / 2, .what = what, .where = first,
-                                 .end = incident->has_end ? "ended" : "no end recorded"});
+                                 .end = incident->has_end ? "ended" : open});
 }
 
 static void add_workload(struct sorted_rows *rows, const struct review *review, struct workload_time time)

@@ -108,8 +108,10 @@ void stories_add_summary(const struct stories *stories)
         story_add_field(out, "cause", "%s", operation->cause);
     if (json_str(operation->detail, HISTORY_CHART))
         story_add_field(out, "chart", "%s", json_str(operation->detail, HISTORY_CHART));
+    bool reads_as_helms = !operation->chart && strstr(operation->actor ?: "", "helm");
     if (operation->release)
-        story_add_field(out, "release", "%s%s%s", operation->release,
+        story_add_field(out, "release", "%s%s%s%s", operation->release,
+                        reads_as_helms ? " of the pod template" : "",
                         operation->from_release ? ", after " : "",
                         operation->from_release ? operation->from_release : "");
     if (operation->cluster)

@@ -49,6 +49,7 @@ void audit_row_done(struct audit_row *row)
     free(STEAL(row->response));
     free(row->object);
     row->object = NULL;
+    free(STEAL(row->what_changed));
     free(STEAL(row->parts));
     free(STEAL(row->change));
 }
@@ -205,6 +206,7 @@ enum {
     OP_CHANGE,
     OP_RESULT,
     OP_BY,
+    OP_LAST_USER,
     OP_COLUMNS
 };
 
@@ -252,6 +254,7 @@ static const struct sheet_column operation_columns[OP_COLUMNS] = {
     [OP_CHANGE] = SHORT_ONLY("CHANGE", SHEET_TEXT, 5),
     [OP_RESULT] = SHORT_ONLY("RESULT", SHEET_TEXT, 6),
     [OP_BY] = COLUMN("BY", "BY", SHEET_TEXT, IF_ROOM, 0, 8),
+    [OP_LAST_USER] = COLUMN("last_user", "USER", SHEET_TEXT, IN_TABLE, 26, 0), /* a wide table has OP_USER */
 };
 
 static bool is_unchanged(const struct journal_operation_record *operation)
@@ -307,7 +310,7 @@ static void fill_summary(const struct audit *audit, const struct whole_operation
     cells[OP_SERVER] = cell_text(operation->server);
     cells[OP_OWNER] = cell_text(json_str(operation->detail, HISTORY_OWNER));
     cells[OP_VERDICT] = cell_text(verdict_text(&operation->verdict));
-    cells[OP_USER] = cell_text(operation->user);
+    cells[OP_USER] = cells[OP_LAST_USER] = cell_text(operation->user);
     if (has_outage)
         row->outage = phrase_duration(operation->outage_us, operation->outage_bound);
     bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_us == 0 &&
@@ -338,8 +341,10 @@ static void reword_for_people(const struct whole_operation *operation, struct au
 {
     free(row->from);
     free(row->to);
-    row->from = phrase_from(&operation->record);
-    row->to = phrase_to(&operation->record);
+    bool adopts = change_find_way(operation) == WAY_TO_NEOSET;
+    row->from =
+        adopts ? xasprintf("StatefulSet %s", operation->record.name) : phrase_from(&operation->record);
+    row->to = adopts ? xasprintf("NeoSet %s", operation->record.name) : phrase_to(&operation->record);
     row->cells[OP_FROM] = cell_text(row->from);
     row->cells[OP_TO] = cell_text(is_unchanged(&operation->record) ? "unchanged" : row->to);
     if (json_bool_or(operation->detail, HISTORY_ORPHANS, false))

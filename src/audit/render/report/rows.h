@@ -27,7 +27,7 @@ struct audit_row {
     char *object; /* "NeoSet/mysql" */
     char *parts;  /* "a1b2:17 c3d4:5" */
     char *change; /* "16.4 -> 16.6" */
-    char *from, *to, *incident, *message, *response;
+    char *from, *to, *incident, *message, *response, *what_changed;
     struct phrase outage;
 };
 void audit_row_done(struct audit_row *row);
