@@ -92,7 +92,7 @@ write_sets 1Gi new
 says 2 'give -n ci or -n default' apply -f "$file"
 POD_NAMESPACE=default says 0 'default created' apply -f "$file"
 
-pod_lists() { grep -c '"verb":"list".*"userAgent":"neosetctl.*"resource":"pods"' "$scratch/audit"; }
+pod_lists() { grep -c '"verb":"list".*"userAgent":"neoset.*"resource":"pods"' "$scratch/audit"; }
 write_sets 1Gi first second third
 kubectl apply --server-side -f "$file" >/dev/null
 kubectl wait --for=jsonpath='{.status.readyReplicas}'=1 -f "$file" --timeout=120s >/dev/null
