@@ -72,6 +72,11 @@ correct_downtime() {
         -e 's/,0.000000,18.088317,/,0.000000,18.086166,/' "$scratch/0.9/incidents.csv"
 }
 
+# 0.9 took the deletion by an interrupted resize for a response to it.
+correct_response() {
+    sed -i -e 's/,1,"deletion","2027-01-02T19:33:20.935680Z","b459:72"/,0,,,/' "$scratch/0.9/incidents.csv"
+}
+
 # 0.10 ended an incident with its outage note, 288 microseconds before the state in which the pod served again.
 correct_incident_end() {
     sed -i -e 's/10.271129Z/10.271417Z/; s/,36.862884,/,36.863172,/; s/,35.390098,/,35.390386,/' "$scratch/0.10/incidents.csv"
@@ -95,6 +100,7 @@ for version in 0.{2..13}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     correct_revisions "$version" 2>/dev/null
     [ "$version" != 0.9 ] || correct_downtime
+    [ "$version" != 0.9 ] || correct_response
     [ "$version" != 0.4 ] || correct_lost_node
     [ "$version" != 0.10 ] || correct_incident_end
     [ "$version" != 0.10 ] || correct_outage_end
