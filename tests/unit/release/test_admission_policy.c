@@ -33,7 +33,9 @@ static void add_expressions(const struct yaml_documents *documents, const cJSON 
     const cJSON *binding = find(documents, "ValidatingAdmissionPolicyBinding", kube_object_name(policy));
     assert_string_equal(json_path_str(binding, "spec", "policyName", NULL), kube_object_name(policy));
     int checks = 0;
-    const cJSON *validation = NULL;
+    const cJSON *validation = NULL, *variable = NULL;
+    cJSON_ArrayForEach (variable, json_path(policy, "spec", "variables", NULL))
+        checks += count_checks(json_str(variable, "expression"));
     cJSON_ArrayForEach (validation, json_path(policy, "spec", "validations", NULL)) {
         const char *expression = json_str(validation, "expression");
         assert_in_range(count_checks(expression), 1, EXPRESSION_CHECKS_MAX);
@@ -55,10 +57,11 @@ static void assert_rule_is_checked(const cJSON *rule, bool is_optional, const cJ
                     ".group('%s').resource('%s').namespace(request.namespace).check('%s').allowed()",
                     group->valuestring, resource->valuestring, verb->valuestring);
                 CLEANUP_FREE char *expression =
-                    is_optional ? xasprintf("authorizer%s || !authorizer.serviceAccount('neoset-system', "
-                                            "'neoset-controller')%s",
-                                            check, check)
-                                : xasprintf("authorizer%s", check);
+                    is_optional
+                        ? xasprintf("authorizer%s || variables.isTheController && "
+                                    "!authorizer.serviceAccount('neoset-system', 'neoset-controller')%s",
+                                    check, check)
+                        : xasprintf("authorizer%s", check);
                 if (!strstr("get list watch", verb->valuestring) && !json_has_str(expressions, expression))
                     fail_msg("admission-policy.yaml lacks %s", expression);
             }

@@ -2,7 +2,8 @@
 #
 # Chart values can make the controller write any object that the roles neoset-gitlabcore-base and -addons allow. These
 # policies admit only users who could already do that themselves. They need Kubernetes 1.30 or later.
-# If the controller runs in another namespace, replace every neoset-system below. The last policy only protects the CRDs.
+# If the controller runs in another namespace, writers need the addons role until you replace every neoset-system below.
+# The last policy only protects the CRDs.
 #
 # CEL's cost limits allow 2 permission checks in an expression and 28 in a policy, so the roles take four policies.
 # tests/unit/release/test_admission_policy.c keeps them in step with rbac.yaml.
@@ -257,49 +258,63 @@ spec:
   matchConditions:
     - name: sets-the-spec
       expression: oldObject == null || object.spec != oldObject.spec
+  variables:
+    # If the controller runs as another ServiceAccount, its permissions are unknown, so a writer needs them all.
+    - name: isTheController
+      expression: >-
+        authorizer.serviceAccount('neoset-system', 'neoset-controller').group('apps.gitlab.com').resource('gitlabcores').subresource('status').namespace(request.namespace).check('patch').allowed()
   validations:
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: setting this spec requires permission to create gateways here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
       message: setting this spec requires permission to patch gateways here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
       message: setting this spec requires permission to delete gateways here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: setting this spec requires permission to create httproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
       message: setting this spec requires permission to patch httproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
       message: setting this spec requires permission to delete httproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: setting this spec requires permission to create tcproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
       message: setting this spec requires permission to patch tcproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
       message: setting this spec requires permission to delete tcproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
@@ -325,49 +340,63 @@ spec:
   matchConditions:
     - name: sets-the-spec
       expression: oldObject == null || object.spec != oldObject.spec
+  variables:
+    # If the controller runs as another ServiceAccount, its permissions are unknown, so a writer needs them all.
+    - name: isTheController
+      expression: >-
+        authorizer.serviceAccount('neoset-system', 'neoset-controller').group('apps.gitlab.com').resource('gitlabcores').subresource('status').namespace(request.namespace).check('patch').allowed()
   validations:
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: setting this spec requires permission to create servicemonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
       message: setting this spec requires permission to patch servicemonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
       message: setting this spec requires permission to delete servicemonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: setting this spec requires permission to create podmonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
       message: setting this spec requires permission to patch podmonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
       message: setting this spec requires permission to delete podmonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: setting this spec requires permission to create prometheusrules here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
       message: setting this spec requires permission to patch prometheusrules here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed() ||
+        variables.isTheController &&
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
       message: setting this spec requires permission to delete prometheusrules here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
