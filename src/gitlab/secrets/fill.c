@@ -93,7 +93,7 @@ static bool report_if_lost(struct secrets_fill *fill, const char *unit)
         return false;
     report(fill, "ValueLost",
            "%s is missing, and stored data or clients may depend on it. Restore it from a backup. To "
-           "generate a new value instead, delete and recreate the GitLabSecrets.",
+           "generate a new value instead, delete the GitLabSecrets and create it from its original manifest.",
            unit);
     return true;
 }

@@ -24,6 +24,7 @@ struct secrets_pass {
     struct kube_call *call;
     struct kube_list *list;
     cJSON *resource;
+    cJSON *recorded; /* see secrets_status_recorded() */
     cJSON *targets;
     cJSON *versions;
     cJSON *live;
@@ -54,6 +55,7 @@ static void pass_free(void *context)
 {
     struct secrets_pass *pass = context;
     json_delete(pass->resource);
+    json_delete(pass->recorded);
     json_delete(pass->targets);
     json_delete(pass->versions);
     json_delete(pass->live);
@@ -191,6 +193,41 @@ static void complete(struct secrets_pass *pass)
     finish(pass, pass->result);
 }
 
+static void annotation_written(void *context, const struct step_outcome *outcome)
+{
+    struct secrets_pass *pass = context;
+    if (outcome->kind != JOURNAL_APPLIED) {
+        CLEANUP_FREE char *text = xasprintf(
+            "Cannot set the annotation " SECRETS_RECORD_ANNOTATION ", without which a restored GitLabSecrets "
+            "generates new keys: %s",
+            *outcome->summary ? outcome->summary : "the write was not confirmed");
+        announce(pass, NOTICE_WARNING, "WriteFailed", text);
+        pass->result = MAX(pass->result, outcome->kind == JOURNAL_REJECTED ? SECRETS_WRITE_FAILED
+                                                                           : SECRETS_WRITE_UNCONFIRMED);
+    }
+    complete(pass);
+}
+
+/* It follows the status, so that a policy which refuses the annotation does not keep GitLab from starting.
+ * stored: the GitLabSecrets as it is now. */
+static void write_annotation(struct secrets_pass *pass, const cJSON *stored)
+{
+    CLEANUP_FREE char *text = secrets_status_annotation(&pass->status);
+    if (!pass->status.secrets ||
+        str_equal(text ?: "", kube_object_annotation(stored, SECRETS_RECORD_ANNOTATION) ?: "")) {
+        complete(pass);
+        return;
+    }
+    struct step_request *request = step_request_make(STEP_PATCH_METADATA, KUBE_GITLABSECRETS,
+                                                     pass->options.namespace, pass->options.name);
+    request->reason = xstrdup("Record the keys that must not be generated again");
+    request->body = json_make("{metadata: {annotations: {%s: %p}}}", SECRETS_RECORD_ANNOTATION,
+                              text ? json_new_str(text) : cJSON_CreateNull());
+    if (submit(pass, request, stored, annotation_written) < 0)
+        give_up(pass, SECRETS_WRITE_UNCONFIRMED,
+                "The annotation is postponed: writes are paused, or another one is in flight.");
+}
+
 static void status_written(void *context, const struct step_outcome *outcome)
 {
     struct secrets_pass *pass = context;
@@ -202,7 +239,10 @@ static void status_written(void *context, const struct step_outcome *outcome)
     }
     if (pass->status.reason)
         announce(pass, NOTICE_BLOCKER, pass->status.reason, pass->status.message);
-    complete(pass);
+    if (is_stored_object(outcome->object))
+        write_annotation(pass, outcome->object);
+    else
+        finish(pass, SECRETS_WRITE_UNCONFIRMED);
 }
 
 static void write_status(struct secrets_pass *pass)
@@ -210,7 +250,7 @@ static void write_status(struct secrets_pass *pass)
     CLEANUP_JSON cJSON *status =
         secrets_status_build(&pass->status, pass->resource, env_wall_us(pass->services->env));
     if (step_is_contained(status, json_get(pass->resource, "status"))) {
-        complete(pass);
+        write_annotation(pass, pass->resource);
         return;
     }
     struct step_request *request =
@@ -373,7 +413,7 @@ static void fill_target(struct secrets_pass *pass)
     pass->fill = (struct secrets_fill){
         .target = pass->target,
         .live = pass->live,
-        .recorded = secrets_status_units(pass->resource, target_name(pass)),
+        .recorded = json_get(pass->recorded, target_name(pass)),
         .now_us = env_wall_us(pass->services->env),
         .cancelled = &pass->cancelled,
     };
@@ -511,6 +551,7 @@ static void resource_read(void *context, const struct kube_answer *answer)
         return;
     }
     pass->resource = json_copy(answer->body);
+    pass->recorded = secrets_status_recorded(pass->resource);
     CLEANUP_ERROR struct error *err = NULL;
     if (secrets_spec_read(json_get(pass->resource, "spec"), &pass->targets, &err) < 0)
         write_failure(

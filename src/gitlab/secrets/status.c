@@ -5,13 +5,29 @@
 #include "base/time_text.h"
 #include "kube/object.h"
 
-const cJSON *secrets_status_units(const cJSON *resource, const char *secret)
+static void add_units(cJSON *record, const cJSON *entries)
 {
     const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(resource, "status", "secrets", NULL))
-        if (str_equal(json_str(entry, "name"), secret))
-            return json_get(entry, "readyUnits");
-    return NULL;
+    cJSON_ArrayForEach (entry, entries)
+        if (json_str(entry, "name") && json_get(entry, "readyUnits"))
+            json_set_item(record, json_str(entry, "name"), json_copy(json_get(entry, "readyUnits")));
+}
+
+cJSON *secrets_status_recorded(const cJSON *resource)
+{
+    const char *text = kube_object_annotation(resource, SECRETS_RECORD_ANNOTATION) ?: "";
+    CLEANUP_JSON cJSON *annotated = NULL;
+    (void)json_parse(text, strlen(text), &annotated, NULL);
+    cJSON *record = cJSON_IsObject(annotated) ? STEAL(annotated) : json_new_object();
+    add_units(record, json_path(resource, "status", "secrets", NULL));
+    return record;
+}
+
+char *secrets_status_annotation(const struct secrets_status *status)
+{
+    CLEANUP_JSON cJSON *record = json_new_object();
+    add_units(record, status->secrets);
+    return record->child ? json_print_sorted(record) : NULL;
 }
 
 void secrets_status_add(struct secrets_status *status, const char *secret, const cJSON *units,

@@ -5,6 +5,9 @@
 
 #include "base/json.h"
 
+/* On a GitLabSecrets: {SECRET: its readyUnits}, as JSON. A restore drops the status, but keeps this. */
+#define SECRETS_RECORD_ANNOTATION "operator.gitlab.com/ready-units"
+
 /* Starts zeroed. */
 struct secrets_status {
     cJSON *secrets;     /* NULL: keep the stored entries */
@@ -13,8 +16,10 @@ struct secrets_status {
     int not_ready;
 };
 
-/* The stored readyUnits of one Secret, or NULL. */
-const cJSON *secrets_status_units(const cJSON *resource, const char *secret);
+/* {SECRET: its readyUnits}, from the stored status, or else from the annotation. The caller frees it. */
+cJSON *secrets_status_recorded(const cJSON *resource);
+/* The text of that annotation for this status, or NULL if it records nothing. The caller frees it. */
+char *secrets_status_annotation(const struct secrets_status *status);
 /* reason is a static string, or NULL when the Secret is ready. */
 void secrets_status_add(struct secrets_status *status, const char *secret, const cJSON *units,
                         const char *reason, const char *message);

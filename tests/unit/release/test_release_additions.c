@@ -4,6 +4,7 @@
  * real API server refuses. */
 #include "release_scene.h"
 
+#include "gitlab/secrets/status.h"
 #include "kube/fields.h"
 
 #define CONTAINER "spec.template.spec.containers.webservice"
@@ -20,6 +21,23 @@ static void add_variable(const char *manager, const char *name)
 static bool has_variable(const char *name)
 {
     return *field(WEBSERVICE, TEXT(CONTAINER ".env.%s", name)) != '\0';
+}
+
+SCENARIO(the_record_of_a_gitlabsecrets_is_no_addition)
+{
+    static const char path[] = "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabsecrets/gitlab";
+    chart_add(
+        "9.9.1",
+        "{apiVersion: apps.gitlab.com/v2alpha1, kind: GitLabSecrets, metadata: {name: gitlab}, spec: {}}");
+    begin_install("9.9.1");
+    run_for(10);
+    edit(TEXT("%s/status", path), "status: {observedGeneration: 1, conditions: [{type: Ready, status: "
+                                  "'True', observedGeneration: 1}]}");
+    await_status("phase", "Running");
+    edit(path, "metadata: {annotations: {" SECRETS_RECORD_ANNOTATION ": restored, other: a}}");
+    run_for(60);
+    assert_contains(field(path, "metadata.annotations"), "restored");
+    assert_null(strstr(field(path, "metadata.annotations"), "other"));
 }
 
 SCENARIO(what_kubectl_added_is_removed_with_one_rollout)
@@ -366,6 +384,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         release_test(what_another_tool_added_stays_and_is_named),
+        release_test(the_record_of_a_gitlabsecrets_is_no_addition),
         release_test(what_kubectl_added_is_removed_with_one_rollout),
         release_test(some_additions_stay),
         release_test(a_restart_between_the_takeover_and_the_apply_loses_nothing),

@@ -5,10 +5,12 @@
 
 #include "../neoset/controller_scene.h"
 
+#include "gitlab/secrets/status.h"
 #include "kube/object.h"
 #include "kube/pem.h"
 
-#define RESOURCE "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabsecrets/gitlab"
+#define RESOURCES "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabsecrets"
+#define RESOURCE RESOURCES "/gitlab"
 #define SECRETS "/api/v1/namespaces/default/secrets"
 
 static const char manifest[] = "apiVersion: apps.gitlab.com/v2alpha1\n"
@@ -112,6 +114,16 @@ static void assert_complete(struct scene *scene, const cJSON *earlier)
     assert_nothing_is_open(scene);
 }
 
+/* As a backup tool restores it: with its metadata, and without its status. */
+static void restore(struct scene *scene, const char *collection, cJSON *backup)
+{
+    json_remove(backup, "status");
+    json_remove(json_get(backup, "metadata"), "resourceVersion");
+    json_remove(json_get(backup, "metadata"), "uid");
+    CLEANUP_FREE char *text = json_print(backup);
+    assert_int_equal(sim_server_ask(scene->server, "POST", collection, KUBE_JSON, text, NULL), 201);
+}
+
 static void start_over(struct scene *scene)
 {
     delete_object(scene, RESOURCE);
@@ -182,12 +194,44 @@ static void a_lost_encryption_key_is_reported_until_it_is_restored(void **state)
     pass(scene, 90 * US_PER_S);
     assert_not_ready(scene, "ValueLost", "Secret rails: secrets.yml:production.db_key_base is missing");
 
-    json_remove(json_get(backup, "metadata"), "resourceVersion");
-    CLEANUP_FREE char *text = json_print(backup);
-    assert_int_equal(sim_server_ask(scene->server, "POST", SECRETS, KUBE_JSON, text, NULL), 201);
+    restore(scene, SECRETS, backup);
     pass(scene, 31 * US_PER_S);
     assert_true(is_ready(scene));
     assert_complete(scene, values);
+}
+
+static void a_restored_resource_waits_for_its_keys(void **state)
+{
+    struct scene *scene = *state;
+    run_controller(scene, 5);
+    /* 0.13 left no annotation. */
+    merge(scene, RESOURCE, "{\"metadata\":{\"annotations\":null}}");
+    pass(scene, 35 * US_PER_S);
+    CLEANUP_JSON cJSON *values = stored_values(scene);
+    CLEANUP_JSON cJSON *resource = sim_server_get(scene->server, RESOURCE);
+    CLEANUP_JSON cJSON *keys = sim_server_get(scene->server, SECRETS "/rails");
+    delete_object(scene, RESOURCE);
+    delete_object(scene, SECRETS "/rails");
+    restore(scene, RESOURCES, resource);
+    pass(scene, 60 * US_PER_S);
+    assert_not_ready(scene, "ValueLost", "db_key_base is missing");
+    restore(scene, SECRETS, keys);
+    pass(scene, 31 * US_PER_S);
+    assert_true(is_ready(scene));
+    assert_complete(scene, values);
+}
+
+static void a_refused_annotation_only_warns(void **state)
+{
+    struct scene *scene = *state;
+    fault(scene, "403,verb=patch,resource=gitlabsecrets/,times=0");
+    run_controller(scene, 30);
+    assert_true(is_ready(scene));
+    assert_non_null(strstr(scene->program.said, "Cannot set the annotation"));
+    kubesim_fault_clear(sim_server_kubesim(scene->server));
+    pass(scene, 60 * US_PER_S);
+    CLEANUP_JSON cJSON *resource = sim_server_get(scene->server, RESOURCE);
+    assert_non_null(kube_object_annotation(resource, SECRETS_RECORD_ANNOTATION));
 }
 
 static void a_certificate_is_not_issued_beside_an_old_ca(void **state)
@@ -369,6 +413,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_lost_encryption_key_is_reported_until_it_is_restored, setup_secrets,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_restored_resource_waits_for_its_keys, setup_secrets, teardown),
+        cmocka_unit_test_setup_teardown(a_refused_annotation_only_warns, setup_secrets, teardown),
         cmocka_unit_test_setup_teardown(a_certificate_is_not_issued_beside_an_old_ca, setup_secrets,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_key_written_during_a_pass_is_kept, setup_secrets, teardown),

@@ -40,6 +40,7 @@ static bool always_stays(const char *path)
         "metadata.ownerReferences",
         "metadata.annotations.helm.sh/resource-policy",
         "metadata.annotations.deployment.kubernetes.io/revision",
+        "metadata.annotations.operator.gitlab.com/ready-units", /* the record of a GitLabSecrets */
         "spec.replicas", /* an autoscaler may not have claimed it yet */
         "spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt",
     };
