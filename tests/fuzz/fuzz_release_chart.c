@@ -6,7 +6,7 @@
 
 #include "gitlab/release/chart/index.h"
 #include "gitlab/release/chart/provenance.h"
-#include "gitlab/release/chart/redact.h"
+#include "gitlab/release/chart/quote.h"
 #include "gitlab/release/chart/render.h"
 #include "gitlab/release/chart/versions.h"
 
@@ -71,7 +71,7 @@ static void fuzz_render(const char *text, size_t length)
     for (size_t i = 0; i < render->count; i++) {
         CLEANUP_JSON cJSON *tree = chart_object_tree(&render->objects[i]);
         ENSURE(str_equal(json_str(tree, "kind"), render->objects[i].kind));
-        CLEANUP_FREE char *line = chart_redact(length % 2 ? text : NULL, text, tree);
+        CLEANUP_FREE char *line = chart_quote(length % 2 ? text : NULL, text);
         ENSURE(strlen(line) <= 3072 && !str_has_control_character(line));
     }
     chart_render_unref(render);

@@ -118,7 +118,7 @@ case_an_autoscaler_takes_over_the_replicas() {
 
 case_restarts_keep_random_values() {
     local password pods
-    install_release 9.9.1
+    install_release 9.9.1 'global: {test: {password: ""}}'
     password=$(get secret/gitlab-random .data) pods=$(pod_uids)
     expect_match gitlab-random events UnstableRender
     for _ in 1 2 3; do
@@ -129,6 +129,14 @@ case_restarts_keep_random_values() {
     expect "$password" get secret/gitlab-random .data
     expect "$pods" pod_uids
     expect 1 hook_runs
+
+    set_values 'global: {test: {settings: {level: debug}}}'
+    eventually has_reason Initialized ApplyFailed
+    expect_match 'new values for password in Secret gitlab-random' message Initialized
+    set_values "global: {test: {password: '$(get secret/gitlab-random '.data.password | @base64d | ltrimstr("random-")')'}}"
+    eventually is_settled
+    expect debug get cm/gitlab-settings .data.level
+    expect "$password" get secret/gitlab-random .data
 }
 
 case_rbac_in_a_list_and_a_crd_hook_are_skipped() {

@@ -127,8 +127,17 @@ case_a_helm_release_is_taken_over() {
     eventually is_settled
     expect '["domain","edition","host"]' get cm/gitlab-settings '.data | keys'
     expect "$pods" pod_uids
-    k delete secret -l owner=helm,name=gitlab
+    refuses 'not found' "$helm" uninstall gitlab -n "$ns"
+
+    # The manual's return to Helm. A second takeover finds objects that the first has labelled.
+    k delete gitlabcore gitlab --cascade=orphan --timeout "${PATIENCE}s"
+    k label secret -l owner=neoset,name=gitlab --overwrite owner=helm
+    "$(tools/helm 4)" upgrade --install gitlab "$state/charts/gitlab-9.9.1.tgz" -n "$ns" --no-hooks -f - \
+        --server-side=true --force-conflicts --take-ownership <<<"{$values}"
+    expect gitlab "$helm" list -q -n "$ns"
+    install_release 9.9.1 "$values"
     expect '' "$helm" list -q -n "$ns"
+    expect "$pods" pod_uids
 }
 
 case_an_ingress_class_that_does_not_exist_is_named() {

@@ -150,6 +150,6 @@ END
     mark
     set_values 'gitlab: {migrations: {command: [changed]}, gitaly: {persistence: {size: 2Gi}}}'
     eventually core_is 'condition("Available").message | test("gitlab-gitaly.*frozen.*gitlab-migrations.*frozen")'
-    expect $'patch secrets/gitlab-render-backup\npatch secrets/gitlab-random' written
+    expect '' written
     end_process resizer
 }

@@ -85,7 +85,7 @@ case_random_kills_during_install_and_upgrade() {
     local kills=0 seed=${SEED:-1}
     say "    SEED=$seed"
     RANDOM=$seed
-    create 9.7.1 'global: {test: {gitlabSecrets: true}}'
+    create 9.7.1 "global: {test: {gitlabSecrets: true, extraObjects: [$(generated_token)]}}"
     kill_until_settled
     set_version 9.9.1
     kill_until_settled

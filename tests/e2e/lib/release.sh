@@ -81,6 +81,8 @@ patch_core() { gojq --yaml-input . <<<"{$1}" | core_request -X PATCH -H 'Content
 set_version() { patch_core "spec: {version: {version: $1}}"; }
 set_values() { patch_core "spec: {chart: {values: {$1}}}"; }
 extras() { echo "global: {test: {extraObjects: [$1]}}"; }
+# An extra object that differs on every render. Unlike a Secret, it may get a new value with each change.
+generated_token() { echo '"{apiVersion: v1, kind: ConfigMap, metadata: {name: token}, data: {token: random-{{ randAlphaNum 24 }} }}"'; }
 
 # --- what the controller did ---
 

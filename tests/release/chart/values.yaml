@@ -14,7 +14,7 @@ global:
     hookAnnotations: {}
     checksBatchedMigrations: true # false: no such Job, as in GitLab's charts 9.7 to 9.9
     gitlabSecrets: false # render a GitLabSecrets
-    randomSecret: true # render a Secret that differs on every render
+    password: recorded # in the Secret NAME-random; "": it differs on every render
     settings: {} # more keys of the ConfigMap NAME-settings
     configMaps: 0 # this many more ConfigMaps
     extraObjects: [] # manifests, or strings that are rendered as templates

@@ -55,7 +55,8 @@ static void test_a_render_is_made_once(UNUSED void **state)
     scene.helm.on_template = random_password;
     assert_renders("9.8.4");
     assert_string_equal(reply("unstable"), "Secret/a");
-    assert_string_equal(reply("warnings"), "warning: odd");
+    assert_string_equal(reply("warnings"),
+                        "Helm printed warnings for chart 9.8.4. Helm's output: warning: odd");
     CLEANUP_FREE char *key = xstrdup(reply("key"));
     unsigned runs = scene.helm.runs;
     for (int pass = 0; pass < 200; pass++) {
@@ -115,7 +116,7 @@ static void test_failures_back_off_and_keep_the_last_render(UNUSED void **state)
     scene.helm.context = &result;
     json_add_str(scene.values, "a", "hunter2");
     for (int pass = 0; pass < 20; pass++) {
-        assert_fails("9.8.4", "RenderFailed", "Error: [hidden] is no number");
+        assert_fails("9.8.4", "RenderFailed", "Helm's output: Error: hunter2 is no number");
         wait_seconds(30);
     }
     assert_int_equal(scene.helm.templates, 3);
@@ -316,7 +317,8 @@ static void test_a_failure_leads_with_its_cause(UNUSED void **state)
     scene.helm.on_template = give_result;
     scene.helm.context = &result;
     json_add_bool(scene.values, "a", true);
-    assert_fails("9.8.4", "RenderFailed", "does not render: Error: broken. Correct spec.chart.values");
+    assert_fails("9.8.4", "RenderFailed", "does not render. Correct spec.chart.values");
+    assert_true(str_ends_with(reply("message"), "Helm's output: Error: broken"));
     result = (struct env_sim_child_result){
         .exit_code = 2,
         .errors = "runtime: noise\nfatal error: out of memory\n\ngoroutine 1 [running]:\nmain.main()\n"};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chart_asserts.h"
 
-#include "gitlab/release/chart/redact.h"
+#include "gitlab/release/chart/quote.h"
 #include "gitlab/release/chart/values.h"
 
 static cJSON *values_of(const char *spec_yaml)
@@ -60,41 +60,19 @@ static void test_users_beat_fields_but_not_overrides(UNUSED void **state)
     assert_tree(json_path(values, "shared-secrets", "provider", NULL), "controller");
 }
 
-static void test_values_are_hidden_in_messages(UNUSED void **state)
+static void test_a_quote_is_one_printable_line(UNUSED void **state)
 {
-    const char *const cases[][3] = {
-        {"a: [{b: hunter2}]", "got \"hunter2\",\n\twant int\n", "got \"[hidden]\", want int"},
-        {"a: hunter2", "bad aHVudGVyMg==", "bad [hidden]"},
-        {"a: correct-horse", "!!str `correct...` xcorrect-horsex", "!!str `[hidden]` x[hidden]x"},
-        {"a: \"line-one\\nline-two\"", "line-one\n  line-two", "[hidden] [hidden]"},
-        {"a: 'ab\"cd\\ef'", "got \"ab\\\"cd\\\\ef\"", "got \"[hidden]\""},
-        {"a: 48151623", "got 48151623 or 4.8151623e+07", "got [hidden] or [hidden]"},
-        {"{a: ee, b: temp, c: 12}", "see template 12", "see template 12"},
-        {"password: {key: password}", "set psql.password", "set psql.password"},
-        {"a: webservice", "gitlab/charts/webservice/a.yaml:1: webservice",
-         "gitlab/charts/webservice/a.yaml:1: [hidden]"},
-        {"{}", "a\033b\377c", "a b c"},
-    };
-    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        CLEANUP_JSON cJSON *values = tree_of(cases[i][0]);
-        CLEANUP_FREE char *line = chart_redact(NULL, cases[i][1], values);
-        assert_string_equal(line, cases[i][2]);
-    }
+    CLEANUP_FREE char *line = chart_quote(NULL, "got \"a\",\n\twant\033b\377c\n");
+    assert_string_equal(line, "got \"a\", want b c");
 }
 
-static void test_a_value_that_is_cut_stays_hidden(UNUSED void **state)
+static void test_a_long_quote_loses_its_middle(UNUSED void **state)
 {
-    CLEANUP_BUF struct buf secret = BUF_INIT(20000);
-    for (int i = 0; !secret.overflowed; i++)
-        buf_addf(&secret, "Q%d", i);
-    CLEANUP_JSON cJSON *values = json_new_object();
-    json_add_str(values, "key", buf_text(&secret));
-    CLEANUP_FREE char *head =
-        xasprintf("Error: the template cannot use the value %.4050s", buf_text(&secret));
-    CLEANUP_FREE char *tail = xasprintf("%s here", buf_text(&secret) + secret.length - 4091);
-    CLEANUP_FREE char *line = chart_redact(head, tail, values);
-    assert_null(strchr(line, 'Q'));
-    assert_true(str_starts_with(line, "Error:") && str_ends_with(line, "[...] [hidden] here"));
+    CLEANUP_FREE char *text = xasprintf("Error: %09000d here", 0);
+    CLEANUP_FREE char *line = chart_quote(NULL, text);
+    assert_true(str_starts_with(line, "Error: 0") && strstr(line, "0 [...] 0") &&
+                str_ends_with(line, "0 here"));
+    assert_in_range(strlen(line), 1, 3072);
 }
 
 int main(void)
@@ -103,8 +81,8 @@ int main(void)
         cmocka_unit_test(test_fields_become_values),
         cmocka_unit_test(test_only_a_hostname),
         cmocka_unit_test(test_users_beat_fields_but_not_overrides),
-        cmocka_unit_test(test_values_are_hidden_in_messages),
-        cmocka_unit_test(test_a_value_that_is_cut_stays_hidden),
+        cmocka_unit_test(test_a_quote_is_one_printable_line),
+        cmocka_unit_test(test_a_long_quote_loses_its_middle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

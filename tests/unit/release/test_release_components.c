@@ -378,7 +378,8 @@ SCENARIO(an_outage_outlasts_a_restart_or_ends_at_its_last_note)
     assert_int_equal(entries(NOTES), notes);
 }
 
-SCENARIO(a_new_leader_takes_outages_from_the_status)
+/* change: what happens to the status between the leaders. */
+static void assert_outages_outlast_a_failover(const char *change)
 {
     install("9.9.1");
     begin_incident(GITALY);
@@ -388,6 +389,7 @@ SCENARIO(a_new_leader_takes_outages_from_the_status)
     assert_contains(serving(), "0 of 1 replicas ready. It has been short since T. Also short: Deployment "
                                "gitlab-webservice has 1 of 2");
     int64_t failover_us = now_us();
+    edit(CORE "/status", change);
     fail_over();
     run_for(10);
     assert_string_equal(message_of("Serving"), message);
@@ -402,6 +404,30 @@ SCENARIO(a_new_leader_takes_outages_from_the_status)
     assert_string_equal(event_messages("Normal", "ComponentRecovered"),
                         "StatefulSet gitlab-gitaly has 1 of 1 replicas ready.\n");
     assert_reason("Serving", "ReplicasMissing");
+}
+
+SCENARIO(a_new_leader_takes_outages_from_the_fields_of_the_status)
+{
+    assert_outages_outlast_a_failover("status: {conditions: [{type: Serving, status: 'False', reason: "
+                                      "ComponentDown, message: Other words.}]}");
+}
+
+SCENARIO(or_from_the_message_that_0_13_has_left)
+{
+    assert_outages_outlast_a_failover("status: {outages: null}");
+    assert_contains(status_of("outages"), "gitlab-webservice");
+}
+
+SCENARIO(an_outage_that_ended_after_a_rollback_is_not_continued)
+{
+    install("9.9.1");
+    begin_incident(WEBSERVICE);
+    set_ready(WEBSERVICE, 2);
+    edit(CORE "/status", "status: {conditions: [{type: Serving, status: 'True', reason: NoReplicasLost}]}");
+    fail_over();
+    run_for(30);
+    assert_string_equal(event_messages("Normal", "ComponentRecovered"), "");
+    assert_string_equal(status_of("outages"), "");
 }
 
 SCENARIO(a_component_that_goes_down_between_leaders_is_found)
@@ -529,7 +555,9 @@ int main(int argc, char **argv)
         release_test(an_outage_also_ends_when_its_replicas_are_no_longer_desired),
         release_test(a_list_that_is_forbidden_is_no_recovery),
         release_test(an_outage_outlasts_a_restart_or_ends_at_its_last_note),
-        release_test(a_new_leader_takes_outages_from_the_status),
+        release_test(a_new_leader_takes_outages_from_the_fields_of_the_status),
+        release_test(or_from_the_message_that_0_13_has_left),
+        release_test(an_outage_that_ended_after_a_rollback_is_not_continued),
         release_test(a_component_that_goes_down_between_leaders_is_found),
         release_test(so_is_a_pod_that_fails_between_leaders_while_another_component_is_down),
         release_test(a_new_leader_counts_each_outage_from_its_own_start),

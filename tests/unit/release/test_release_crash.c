@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * One release is installed, upgraded with a larger volume, and deleted. The controller is killed the first
+ * One release is taken over, upgraded with a larger volume, and deleted. The controller is killed the first
  * time that each distinct step reaches one edge, and restarts with its journal or without. The same is done
  * to an upgrade that is withdrawn, held and selected again. */
 #include "release_scene.h"
@@ -109,9 +109,13 @@ static void live_through(enum edge edge, bool loses_journal)
     chart_replace("9.9.1", "storage: 1Gi", "storage: 2Gi");
     chart_replace("9.9.1", "- name: gitaly\n          image: app:v18.9.1",
                   "- name: gitaly\n          image: app:v18.8.4");
+    create(V1 "/configmaps", "metadata: {name: gitlab-chart-info, annotations: {meta.helm.sh/release-name: "
+                             "gitlab, meta.helm.sh/release-namespace: default}}");
+    create(V1 "/secrets", "metadata: {name: record, labels: {owner: helm, name: gitlab}}");
     begin_install("9.8.4");
     run_until(&killer, "status.phase", "Running");
     assert_int_equal(hook_runs(), 1);
+    assert_string_equal(field(V1 "/secrets/record", "metadata.labels.owner"), "neoset");
     const char *pod = uid_of(V1 "/pods/gitlab-gitaly-0");
 
     set_version("9.9.1");

@@ -23,10 +23,10 @@ static void fill_in(void *context, const struct child_spec *spec, struct env_sim
     result->output = keep_text(output);
 }
 
-static void randomize(const char *version)
+/* Unlike a Secret's, these generated values may change with the values. */
+static void randomize_workloads(const char *version)
 {
     lab.helm.on_template = fill_in;
-    chart_replace(version, "random-recorded", "password-" MARK);
     chart_add(version, "{apiVersion: apps/v1, kind: Deployment, metadata: {name: worker}, spec: {selector: "
                        "{matchLabels: {a: b}}, template: {metadata: {labels: {a: b}, annotations: "
                        "{checksum: " MARK "}}, spec: {containers: [{name: a, image: a}]}}}}");
@@ -35,6 +35,12 @@ static void randomize(const char *version)
                   TEXT("{apiVersion: batch/v1, kind: Job, metadata: {name: once%d-" MARK "}, spec: "
                        "{template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}",
                        i));
+}
+
+static void randomize(const char *version)
+{
+    chart_replace(version, "random-recorded", "password-" MARK);
+    randomize_workloads(version);
 }
 
 static const char *generated(void)
@@ -50,6 +56,13 @@ static const char *generated(void)
 static const char *install_random(void)
 {
     randomize("9.9.1");
+    install("9.9.1");
+    return generated();
+}
+
+static const char *install_random_workloads(void)
+{
+    randomize_workloads("9.9.1");
     install("9.9.1");
     return generated();
 }
@@ -95,7 +108,7 @@ SCENARIO(a_failover_keeps_generated_values_and_repairs_them)
 
 SCENARIO(an_older_cached_render_of_the_same_values_is_not_applied)
 {
-    const char *first = install_random(), *cache = cached();
+    const char *first = install_random_workloads(), *cache = cached();
     change_values();
     run_for(60);
     edit(CORE, "spec: {chart: null}");
@@ -110,7 +123,7 @@ SCENARIO(an_older_cached_render_of_the_same_values_is_not_applied)
 
 SCENARIO(a_changed_archive_reaches_unstable_objects)
 {
-    install_random();
+    install_random_workloads();
     chart_replace("9.9.1", "image: a}", "image: b}");
     run_for(60);
     assert_string_equal(field(WORKER, "spec.template.spec.containers.a.image"), "b");
@@ -139,7 +152,7 @@ SCENARIO(a_deleted_or_damaged_backup_is_restored)
 SCENARIO(failovers_during_an_upgrade_keep_the_values_of_both_versions)
 {
     randomize("9.8.4");
-    randomize("9.9.1");
+    randomize_workloads("9.9.1");
     hold_hook("9.9.1");
     install("9.8.4");
     set_version("9.9.1");
@@ -170,7 +183,7 @@ SCENARIO(a_render_stored_by_an_older_version_is_backed_up)
 
 SCENARIO(values_that_cannot_be_backed_up_are_not_applied)
 {
-    const char *before = install_random();
+    const char *before = install_random_workloads();
     for (int i = 0; i < 2; i++)
         chart_add("9.9.1",
                   TEXT("{apiVersion: v1, kind: ConfigMap, metadata: {name: big%d}, data: {a: " MARK "%0*d}}",
@@ -250,7 +263,7 @@ SCENARIO(a_backup_without_a_digest_is_trusted)
 /* An older controller applies new values, and leaves the digests of the previous ones in the status. */
 SCENARIO(digests_that_a_rollback_left_behind_generate_nothing)
 {
-    install_random();
+    install_random_workloads();
     const char *digests = status_of("renderBackup");
     change_values();
     run_for(60);
@@ -266,7 +279,7 @@ SCENARIO(digests_that_a_rollback_left_behind_generate_nothing)
 
 SCENARIO(a_failover_between_the_digest_and_the_backup_goes_on)
 {
-    const char *before = install_random();
+    const char *before = install_random_workloads();
     fault(lab.scene, "403,verb=patch,name=gitlab-render-backup,times=0");
     change_values();
     run_for(30);
@@ -277,6 +290,77 @@ SCENARIO(a_failover_between_the_digest_and_the_backup_goes_on)
     assert_string_equal(status_of("phase"), "Running");
     assert_string_equal(status_of("renderBackup.next"), "");
     assert_string_not_equal(generated(), before);
+}
+
+/* --- Secrets keep their generated values --- */
+
+static void assert_is_refused(const char *names)
+{
+    assert_string_equal(summary(), "Stalled");
+    assert_contains(message_of("Stalled"), TEXT("would generate new values for %s. To keep them", names));
+}
+
+SCENARIO(new_values_replace_no_password_until_its_secret_is_deleted)
+{
+    chart_add(
+        "9.9.1",
+        "{apiVersion: v1, kind: Secret, metadata: {name: db}, data: {user: YQ==}, stringData: {key: " MARK
+        "}}");
+    const char *before = install_random();
+    change_values();
+    run_for(60);
+    assert_drift_is_repaired();
+    fail_over(NULL);
+    assert_is_refused("password in Secret gitlab-random; key in Secret db");
+    assert_string_equal(generated(), before);
+
+    edit(CORE, "spec: {chart: null}");
+    await_status("phase", "Running");
+    assert_string_equal(generated(), before);
+
+    change_values();
+    await_status("phase", "Failed");
+    delete_object(SECRET);
+    delete_object(V1 "/secrets/db");
+    await_status("phase", "Running");
+    assert_contains(field(SECRET, "data"), "password");
+    assert_string_not_equal(generated(), before);
+}
+
+SCENARIO(neither_does_an_upgrade)
+{
+    randomize("9.8.4");
+    randomize("9.9.1");
+    install("9.8.4");
+    const char *before = generated();
+    set_version("9.9.1");
+    run_for(60);
+    assert_is_refused("password in Secret gitlab-random");
+    assert_string_equal(status_of("upgrade"), "");
+    assert_drift_is_repaired();
+    assert_string_equal(generated(), before);
+}
+
+SCENARIO(nor_an_install_over_an_existing_secret)
+{
+    create(V1 "/secrets", "{metadata: {name: gitlab-random}, stringData: {password: old}}");
+    randomize("9.9.1");
+    begin_install("9.9.1");
+    run_for(60);
+    assert_is_refused("password in Secret gitlab-random");
+    assert_string_equal(field(SECRET, "data.password"), "b2xk");
+}
+
+SCENARIO(a_secret_may_gain_a_generated_key_and_change_its_others)
+{
+    install("9.9.1");
+    lab.helm.on_template = fill_in;
+    chart_replace("9.9.1", "password: random-recorded", "password: new\n  token: " MARK);
+    change_values();
+    run_for(60);
+    assert_string_equal(summary(), "Ready");
+    assert_string_equal(field(SECRET, "data.password"), "bmV3");
+    assert_contains(field(SECRET, "data"), "token");
 }
 
 int main(int argc, char **argv)
@@ -296,6 +380,10 @@ int main(int argc, char **argv)
         release_test(a_backup_without_a_digest_is_trusted),
         release_test(digests_that_a_rollback_left_behind_generate_nothing),
         release_test(a_failover_between_the_digest_and_the_backup_goes_on),
+        release_test(new_values_replace_no_password_until_its_secret_is_deleted),
+        release_test(neither_does_an_upgrade),
+        release_test(nor_an_install_over_an_existing_secret),
+        release_test(a_secret_may_gain_a_generated_key_and_change_its_others),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -10,7 +10,7 @@ metadata:
 rules:
   - apiGroups: [apps.gitlab.com]
     resources: [gitlabcores, gitlabsecrets]
-    # patch: the finalizer, and invalidating a status write that got no response.
+    # patch: the finalizer, the record of generated keys, and invalidating a status write that got no response.
     verbs: [get, list, watch, patch]
   - apiGroups: [apps.gitlab.com]
     resources: [gitlabcores/status, gitlabsecrets/status]
@@ -74,7 +74,7 @@ rules:
     verbs: [get, list, create, patch, delete]
   - apiGroups: [""]
     resources: [resourcequotas, limitranges, events]
-    # To check that an expanded volume fits, and to report why an expansion is stalled.
+    # To check that an expanded volume fits, and to report why an expansion is stalled or a backup did not begin.
     verbs: [list]
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets]

@@ -151,7 +151,7 @@ static void write_cache(void *context)
 
 static void fail_with_helm(struct archive *archive, const char *what, const struct child_result *result)
 {
-    CLEANUP_FREE char *why = helm_failure(result, NULL);
+    CLEANUP_FREE char *why = helm_failure(result);
     error_set(&archive->attempt->failure, ERROR_REFUSED, "%s: %s", what, why);
     end_attempt(archive);
 }

@@ -4,7 +4,7 @@
  *
  * Ask on every pass: renders, the repository's index and failures are remembered here, so a repeated question
  * starts no process and nothing retries hot. Each callback runs once, from the loop, never inside the call
- * that started it. Messages name cause and remedy, and are fit for a condition or an Event. */
+ * that started it. Messages name cause and remedy, and are fit for a condition; see quote.h. */
 #pragma once
 
 #include "gitlab/release/chart/render.h"

@@ -2,7 +2,7 @@
 #include "gitlab/release/chart/download.h"
 
 #include "env/url.h"
-#include "gitlab/release/chart/redact.h"
+#include "gitlab/release/chart/quote.h"
 
 #include <utlist.h>
 
@@ -60,7 +60,7 @@ static void finish(void *context)
         CLEANUP_FREE char *text =
             xasprintf("%s%.200s%.200s: %s", url->scheme, url->host, url->path, failure->text);
         free(failure->text);
-        failure->text = chart_redact(NULL, text, NULL);
+        failure->text = chart_quote(NULL, text);
     }
     download->timer = NULL;
     DL_DELETE(download->downloads->running, download);

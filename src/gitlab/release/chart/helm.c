@@ -2,7 +2,7 @@
 #include "gitlab/release/chart/helm.h"
 
 #include "env/blame.h"
-#include "gitlab/release/chart/redact.h"
+#include "gitlab/release/chart/quote.h"
 #include "kube/wire.h"
 
 #include <utlist.h>
@@ -164,7 +164,7 @@ static const char *find_line(const char *text, const char *prefix)
 }
 
 /* When Helm crashes, Go prints the cause and then the stack of each goroutine. Only the cause is reported. */
-static char *describe_crash(const char *errors, const cJSON *values)
+static char *describe_crash(const char *errors)
 {
     const char *line = find_line(errors, "fatal error: ");
     if (!line)
@@ -172,33 +172,32 @@ static char *describe_crash(const char *errors, const cJSON *values)
     if (!line)
         line = errors;
     CLEANUP_FREE char *cause = xstrndup(line, strcspn(line, "\n"));
-    return chart_redact(NULL, cause, values);
+    return chart_quote(NULL, cause);
 }
 
 /* Helm prints log lines before its error, and advice about its own flags after it. Only the error is
  * reported. */
-static char *describe_error(const struct child_result *result, const cJSON *values)
+static char *describe_error(const struct child_result *result)
 {
     const char *head = find_line(result->errors_head, "Error: "),
                *error = find_line(result->errors, "Error: ");
     const char *start = error ? error : result->errors;
     const char *advice = find_line(start, "Use --debug flag");
     CLEANUP_FREE char *text = xstrndup(start, advice ? (size_t)(advice - start) : strlen(start));
-    return chart_redact(head ? head : error ? NULL : result->errors_head, text, values);
+    return chart_quote(head ? head : error ? NULL : result->errors_head, text);
 }
 
-char *helm_failure(const struct child_result *result, const cJSON *values)
+char *helm_failure(const struct child_result *result)
 {
     static const char bounds[] =
         "Helm may use 1 GiB of memory, 30 s of CPU time, 60 s in all and 64 MiB of output";
     if (result->problem)
         return xasprintf("%s (%s)", result->problem, bounds);
     if (result->exit_code == GO_RUNTIME_EXIT) {
-        CLEANUP_FREE char *cause =
-            describe_crash(result->errors_head ? result->errors_head : result->errors, values);
+        CLEANUP_FREE char *cause = describe_crash(result->errors_head ? result->errors_head : result->errors);
         return xasprintf("Helm crashed: %s (%s)", cause, bounds);
     }
-    CLEANUP_FREE char *errors = describe_error(result, values);
+    CLEANUP_FREE char *errors = describe_error(result);
     return errors[0] ? STEAL(errors) : xasprintf("Helm exited with code %d", result->exit_code);
 }
 
@@ -210,11 +209,11 @@ static void on_version(void *context, const struct child_result *result)
     binary->retry_us = env_boot_us(helm->shared->env) + CHART_RETRY_SOON_US;
     free(STEAL(binary->problem));
     if (result->exit_code == 0)
-        binary->version = chart_redact(NULL, result->output, NULL);
+        binary->version = chart_quote(NULL, result->output);
     else if (binary == &helm->binaries[HELM_4] && result->problem && strstr(result->problem, "no such file"))
         binary->path = NULL;
     else
-        binary->problem = result->problem ? xstrdup(result->problem) : helm_failure(result, NULL);
+        binary->problem = result->problem ? xstrdup(result->problem) : helm_failure(result);
     chart_changed(helm->shared);
 }
 

@@ -36,5 +36,5 @@ void helm_template(struct helm *helm, enum helm_program program, const char *arc
 
 /* Fails when the run says nothing about the chart, because there was no process. */
 int helm_check_started(const struct child_result *result, struct error **err);
-/* Why a run failed, as one line with values (may be NULL) hidden. The caller's. */
-char *helm_failure(const struct child_result *result, const cJSON *values);
+/* Why a run failed, as one line, which can quote values (see quote.h). The caller's. */
+char *helm_failure(const struct child_result *result);

@@ -224,6 +224,22 @@ int chart_render_parse(const char *text, size_t length, const char *namespace, s
     return result;
 }
 
+static cJSON *find_generated_keys(const struct chart_object *secret, const struct chart_object *other)
+{
+    static const char *const maps[] = {"data", "stringData"};
+    CLEANUP_JSON cJSON *a = chart_object_tree(secret);
+    CLEANUP_JSON cJSON *b = chart_object_tree(other);
+    cJSON *keys = json_new_array();
+    for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
+        const cJSON *value = NULL;
+        cJSON_ArrayForEach (value, json_get(a, maps[i]))
+            if (value->string &&
+                !str_equal(value->valuestring, json_str(json_get(b, maps[i]), value->string)))
+                json_append_str(keys, value->string);
+    }
+    return keys;
+}
+
 char *chart_render_mark_unstable(struct chart_render *a, const struct chart_render *b)
 {
     CLEANUP_BUF struct buf names = BUF_INIT(4096);
@@ -234,6 +250,8 @@ char *chart_render_mark_unstable(struct chart_render *a, const struct chart_rend
         if (other && str_equal(object->json, other->json))
             continue;
         object->stability = other ? CHART_RANDOM_CONTENT : CHART_RANDOM_NAME;
+        if (other && str_equal(object->kind, "Secret"))
+            object->generated_keys = find_generated_keys(object, other);
         if (count++ < DIFFERENCES_NAMED_MAX)
             buf_addf(&names, "%s%s/%s", count > 1 ? ", " : "", object->kind, object->name);
     }
@@ -269,8 +287,10 @@ void chart_render_unref(struct chart_render *render)
         free(object->source);
         free(object->hook);
         free(object->json);
+        json_delete(object->generated_keys);
     }
     free(render->objects);
+    free(render->warnings);
     free(render->key);
     free(render->origin);
     free(render->version);

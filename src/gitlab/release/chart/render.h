@@ -18,6 +18,7 @@ struct chart_object {
     char *hook;      /* the annotation helm.sh/hook; NULL: not a hook */
     char *json;      /* the whole object: text takes a fraction of a tree's memory */
     enum chart_stability stability;
+    cJSON *generated_keys; /* of a Secret with random content: those whose values differ. NULL: not known */
 };
 
 /* Read only, and shared by counting references. */
@@ -26,6 +27,7 @@ struct chart_render {
     char *origin;                 /* a digest of the values and the archive alone */
     char *version;                /* of the chart */
     char *gitlab_version;         /* without "v"; "" when the chart does not say */
+    char *warnings;               /* what Helm wrote to stderr, or NULL; see quote.h */
     struct chart_object *objects; /* in Helm's order */
     size_t count;
     unsigned references;

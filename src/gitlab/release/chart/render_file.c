@@ -8,7 +8,7 @@
 enum { DIGEST_LENGTH = 2 * SHA256_SIZE, HEADER_OFFSET = DIGEST_LENGTH + 1 };
 
 void render_file_format(const char *inputs, const char *setup, const char *app_version, const char *output,
-                        const struct chart_render *marked, struct buf *ret)
+                        const char *warnings, const struct chart_render *marked, struct buf *ret)
 {
     CLEANUP_JSON cJSON *header =
         json_make("{inputs: %s, setup: %s, appVersion: %s}", inputs, setup, app_version);
@@ -17,6 +17,14 @@ void render_file_format(const char *inputs, const char *setup, const char *app_v
     for (size_t i = 0; i < count; i++)
         marks[i] = (char)('0' + marked->objects[i].stability);
     json_add_str(header, "unstable", marks);
+    for (size_t i = 0; i < count; i++) {
+        CLEANUP_FREE char *index = xasprintf("%zu", i);
+        if (marked->objects[i].generated_keys)
+            json_add_item(json_ensure_object(header, "generatedKeys"), index,
+                          json_copy(marked->objects[i].generated_keys));
+    }
+    if (warnings)
+        json_add_str(header, "warnings", warnings);
     CLEANUP_FREE char *line = json_print(header);
     *ret = BUF_INIT(HEADER_OFFSET + strlen(line) + 1 + strlen(output));
     ENSURE(buf_addf(ret, "%*s\n%s\n", DIGEST_LENGTH, "", line) == 0 && buf_add_text(ret, output) == 0);
@@ -43,8 +51,13 @@ int render_file_parse(const struct buf *file, const char *namespace, const char 
         return result;
     const char *inputs = json_str(header, "inputs"), *setup = json_str(header, "setup");
     const char *marks = json_str(header, "unstable");
-    for (size_t i = 0; marks && marks[i] && i < render->count; i++)
+    for (size_t i = 0; marks && marks[i] && i < render->count; i++) {
+        CLEANUP_FREE char *index = xasprintf("%zu", i);
+        const cJSON *keys = json_path(header, "generatedKeys", index, NULL);
         render->objects[i].stability = (enum chart_stability)(marks[i] - '0');
+        render->objects[i].generated_keys = keys ? json_copy(keys) : NULL;
+    }
+    render->warnings = xstrdup_or_null(json_str(header, "warnings"));
     CLEANUP_FREE char *origin = xasprintf("%s %.*s", inputs, (int)strcspn(setup, " "), setup);
     render->origin = chart_digest(origin, strlen(origin));
     render->key = STEAL(digest);

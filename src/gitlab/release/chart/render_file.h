@@ -3,8 +3,8 @@
  * A render on disk. Charts generate random passwords, so a restart must find the same render again.
  *
  * Line 1 is the SHA-256 of all that follows. Line 2 is a JSON object with "inputs", "setup", "appVersion"
- * and "unstable", which has one digit (enum chart_stability) for each object. The rest is Helm's output. No
- * I/O. */
+ * and "unstable", which has one digit (enum chart_stability) for each object. It can also have "warnings",
+ * and "generatedKeys" by the index of a Secret. The rest is Helm's output. No I/O. */
 #pragma once
 
 #include "gitlab/release/chart/render.h"
@@ -17,9 +17,9 @@ struct stored_render {
     char *unmarked_output; /* Helm's output, if the file is an older one that lacks "unstable" */
 };
 
-/* marked: the parsed output, or NULL when every object is stable. */
+/* marked: the parsed output, or NULL when every object is stable. warnings may be NULL. */
 void render_file_format(const char *inputs, const char *setup, const char *app_version, const char *output,
-                        const struct chart_render *marked, struct buf *ret);
+                        const char *warnings, const struct chart_render *marked, struct buf *ret);
 /* -ERROR_CORRUPT: the file is damaged. Other errors are those of chart_render_parse. */
 int render_file_parse(const struct buf *file, const char *namespace, const char *version,
                       struct stored_render *ret, struct error **err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "gitlab/release/chart/renderer.h"
 
-#include "gitlab/release/chart/redact.h"
+#include "gitlab/release/chart/quote.h"
 #include "gitlab/release/chart/render_file.h"
 
 #include <utlist.h>
@@ -178,7 +178,8 @@ static void format_file(const struct render_slot *slot, const char *output, cons
         chart_render_parse(second_output, strlen(second_output), slot->namespace, &second, NULL) == 0)
         work->unstable = chart_render_mark_unstable(first, second);
     chart_render_unref(second);
-    render_file_format(work->inputs, work->setup, work->archive->app_version, output, first, file);
+    CLEANUP_FREE char *warnings = work->errors[0] ? chart_quote(work->errors_head, work->errors) : NULL;
+    render_file_format(work->inputs, work->setup, work->archive->app_version, output, warnings, first, file);
     chart_render_unref(first);
 }
 
@@ -193,17 +194,18 @@ static char *parse_output(const struct render_slot *slot, struct buf *file)
                                             .errors = work->errors,
                                             .errors_head = work->errors_head,
                                             .problem = work->problem};
-        return helm_failure(&result, work->values);
+        return helm_failure(&result);
     }
     format_file(slot, output, second_output, file);
     free(STEAL(output));
     CLEANUP_ERROR struct error *err = NULL;
     if (render_file_parse(file, slot->namespace, slot->version.text, &work->stored, &err) < 0)
-        return chart_redact(NULL, error_text(err), work->values);
+        return chart_quote(NULL, error_text(err));
     if (work->stored.render->count == 0)
         return xstrdup("Helm rendered no objects"); /* cleanup would delete the whole release */
-    if (work->errors[0])
-        work->warnings = chart_redact(work->errors_head, work->errors, work->values);
+    if (work->stored.render->warnings)
+        work->warnings = xasprintf("Helm printed warnings for chart %s." CHART_QUOTE "%s", slot->version.text,
+                                   work->stored.render->warnings);
     return NULL;
 }
 
@@ -217,10 +219,10 @@ static void store_output(void *context)
     CLEANUP_ERROR struct error *err = NULL;
     work->retry_delay_us = problem ? CHART_RETRY_LATE_US : CHART_RETRY_SOON_US;
     if (problem)
-        error_set(
-            &work->failure, ERROR_INVALID,
-            "Chart version %s does not render: %s%s Correct spec.chart.values, or choose another version.",
-            slot->version.text, problem, str_ends_with(problem, ".") ? "" : ".");
+        error_set(&work->failure, ERROR_INVALID,
+                  "Chart version %s does not render. Correct spec.chart.values, or choose another "
+                  "version." CHART_QUOTE "%s",
+                  slot->version.text, problem);
     else if (chart_write_file(shared_of(slot)->env, slot->renderer->directory, slot->file_name, &file, NULL,
                               &err) < 0)
         error_set(&work->failure, ERROR_FAILED,

@@ -246,9 +246,9 @@ bool task_run_hooks(struct pass *pass)
 {
     enum progress progress = run_hooks(pass);
     if (progress == DONE) {
-        CLEANUP_FREE char *omissions = rendering_omissions(pass);
+        CLEANUP_FREE char *remarks = rendering_remarks(pass);
         pass_condition(pass, INITIALIZED, true, "ChartRendered",
-                       "Chart %s is rendered and its hooks have run.%s", pass->chart->version, omissions);
+                       "Chart %s is rendered and its hooks have run.%s", pass->chart->version, remarks);
     } else if (progress != PENDING) {
         pass_condition(pass, INITIALIZED, false, progress == FAILED ? "HooksFailed" : "RunningHooks", "%s",
                        pass->why);

@@ -30,10 +30,14 @@ bool task_check_cron_jobs(struct pass *pass)
     enum progress listing = is_rendered ? pass_list_own(pass, kind.resource, kind.namespace, NULL) : DONE;
     if (listing != DONE)
         return listing != PENDING;
+    /* Without the Events, an entry keeps what earlier ones have shown. */
+    const cJSON *events = NULL;
+    if (is_rendered && pass_list_events(pass, kind.namespace, CRON_JOB_EVENTS, &events) == PENDING)
+        return false;
     cJSON *entries = json_new_array();
     for (const struct response *object = pass->objects; is_rendered && object; object = object->hh.next)
         if (is_own_cron_job(pass, object, kind.resource))
-            json_append_item(entries, cron_job_entry(object->body, job_checks_cron_jobs(pass)));
+            json_append_item(entries, cron_job_entry(object->body, job_checks_cron_jobs(pass), events));
     json_delete(pass->release->cron_jobs);
     pass->release->cron_jobs = entries;
     json_set_item(pass->status, "cronJobs", entries->child ? json_copy(entries) : cJSON_CreateNull());

@@ -2,6 +2,7 @@
  *
  * Chooses the chart version of a pass and obtains its objects. When an upgrade cannot begin, the pass falls
  * back to the running version. */
+#include "gitlab/release/chart/quote.h"
 #include "gitlab/release/chart/values.h"
 #include "gitlab/release/controller/pass.h"
 #include "gitlab/release/plan/prepare.h"
@@ -109,12 +110,13 @@ static char *describe_overridden(const struct pass *pass)
                : NULL;
 }
 
-char *rendering_omissions(const struct pass *pass)
+char *rendering_remarks(const struct pass *pass)
 {
     CLEANUP_FREE char *skipped = describe_skipped(pass->chart);
     CLEANUP_FREE char *overridden = describe_overridden(pass);
-    return xasprintf("%s%s%s%s", overridden ? " " : "", overridden ? overridden : "", skipped ? " " : "",
-                     skipped ? skipped : "");
+    const char *warnings = pass->chart == pass->next.chart ? pass->next.warnings : pass->running.warnings;
+    return xasprintf("%s%s%s%s%s%s", overridden ? " " : "", overridden ?: "", skipped ? " " : "",
+                     skipped ?: "", warnings ? CHART_QUOTE : "", warnings ?: "");
 }
 
 void rendering_clear(struct rendering *rendering)
@@ -128,6 +130,7 @@ void rendering_clear(struct rendering *rendering)
     free(rendering->values_digest);
     free(rendering->reason);
     free(rendering->message);
+    free(rendering->warnings);
 }
 
 static void prepare(struct rendering *rendering, const cJSON *snapshot)
@@ -191,13 +194,15 @@ static void rendered(void *context, const struct chart_result *result)
     if (result->warnings)
         release_event(pass->release, true, "HelmWarning", "%s", result->warnings);
     if (result->unstable)
-        release_event(
-            pass->release, true, "UnstableRender",
-            "These objects differ on every render. Secret %s" RELEASE_BACKUP_SUFFIX " keeps them until the "
-            "values or the chart change. To keep them longer, set their generated values yourself: %s",
-            pass->release->name, result->unstable);
+        release_event(pass->release, true, "UnstableRender",
+                      "These objects differ on every render. Secret %s" RELEASE_BACKUP_SUFFIX
+                      " keeps them until the "
+                      "values or the chart change. A change that would replace a Secret's generated values "
+                      "is refused, so set those yourself: %s",
+                      pass->release->name, result->unstable);
     if (result->render) {
         rendering->render = chart_render_ref(result->render);
+        rendering->warnings = xstrdup_or_null(result->render->warnings);
         rendering->lacks_helm4 = result->lacks_helm4;
     } else {
         rendering->reason = xstrdup(result->reason);

@@ -3,6 +3,7 @@
 
 #include "base/json_make.h"
 #include "kube/object.h"
+#include "kube/pem.h"
 
 static const char *or_empty(const char *text)
 {
@@ -60,6 +61,30 @@ cJSON *unstable_snapshot(const struct chart_render *render, const cJSON *const *
                       can_replace(manifest, object) ? json_copy(manifest) : chart_object_tree(object));
     }
     return snapshot;
+}
+
+/* In base64, or NULL if the manifest lacks the key. The caller frees it. */
+static char *secret_value(const cJSON *manifest, const char *key)
+{
+    const char *plain = json_path_str(manifest, "stringData", key, NULL);
+    return plain ? kube_base64_encode(plain) : xstrdup_or_null(json_path_str(manifest, "data", key, NULL));
+}
+
+cJSON *unstable_replaced_keys(const struct chart_render *render, const struct chart_object *secret,
+                              const cJSON *snapshot, const cJSON *live)
+{
+    CLEANUP_FREE char *id = id_of(render, secret);
+    cJSON *keys = json_new_array();
+    const cJSON *present = NULL;
+    cJSON_ArrayForEach (present, json_get(live, "data")) {
+        if (!present->string ||
+            (secret->generated_keys && !json_has_str(secret->generated_keys, present->string)))
+            continue;
+        CLEANUP_FREE char *value = secret_value(json_path(snapshot, "objects", id, NULL), present->string);
+        if (value && !str_equal(value, present->valuestring))
+            json_append_str(keys, present->string);
+    }
+    return keys;
 }
 
 struct chart_render *unstable_restore(const struct chart_render *render, const cJSON *snapshot,

@@ -8,11 +8,9 @@ data:
   {{- with .Values.global.test.settings }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
-{{- if .Values.global.test.randomSecret }}
 ---
 apiVersion: v1
 kind: Secret
 {{ include "metadata" (list . "random") }}
 stringData:
-  password: random-{{ randAlphaNum 24 }}
-{{- end }}
+  password: random-{{ .Values.global.test.password | default (randAlphaNum 24) }}
