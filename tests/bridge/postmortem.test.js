@@ -60,7 +60,7 @@ test('a row links to its postmortem, behind the guards of Bridge', async (t) => 
   assert.ok(summary.includes(CAUSE), summary);
   assert.equal(await report.locator('img, script, [src], [href]:not([href="./1h/download"])').count(), 0);
   const [download] = await Promise.all([report.waitForEvent('download'), report.getByRole('link', { name: 'Download' }).click()]);
-  assert.equal(download.suggestedFilename(), 'postmortem.html');
+  assert.match(download.suggestedFilename(), /^postmortem-NeoSet-prod-db-\d{4}-\d\d-\d\d\.html$/);
   for (const saved of [readFileSync(await download.path(), 'utf8'), await read(`${url}${ROUTE}/download`)]) {
     assert.match(saved, /db was degraded/);
     assert.doesNotMatch(saved, /href=/);

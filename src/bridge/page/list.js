@@ -1,19 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 // A table of expandable rows. Only changed rows are redrawn, and they keep the keyboard focus.
-import { element, note } from './dom.js';
+import { element, note, prose } from './dom.js';
 
 /** @import {Child} from './dom.js' */
 /** @import {Row} from './types.js' */
 /**
  * @template T
+ * A rank below WELL means that the row needs a person.
  * @typedef {{cells: (row: T) => Child[][], details: (row: T) => Child[], rank: (row: T) => number}} Layout
  */
 /** @typedef {{body: HTMLElement, json: string, search: string, expanded: boolean}} Entry */
 
+const WELL = 2;
 const { compare } = new Intl.Collator('en', { numeric: true });
 
 /** @param {Row} row */
 const keyOf = (row) => `${row.namespace}/${row.name}`;
+
+/**
+ * The command that `neosetctl why` prints. A remark in parentheses may follow it, after three spaces.
+ * @param {Row} row
+ */
+function nextLine({ next }) {
+  const [command, remark = ''] = next.split('   ', 2);
+  return element('td', '', element('span', 'muted', 'Next: '), element('code', '', command), element('span', 'muted', ...prose(remark)));
+}
 
 /** @template {Row} T */
 export class List {
@@ -89,11 +100,9 @@ export class List {
     });
     entry.search = [keyOf(row), ...cells.map((cell) => cell.textContent)].join(' ').toLowerCase();
     body.replaceChildren(summary);
-    if (entry.expanded) {
-      const details = element('td', '', ...this.layout.details(row));
-      details.setAttribute('colspan', String(cells.length));
-      body.append(element('tr', 'details', details));
-    }
+    if (entry.expanded || this.layout.rank(row) < WELL) body.append(element('tr', 'next', nextLine(row)));
+    if (entry.expanded) body.append(element('tr', 'details', element('td', '', ...this.layout.details(row))));
+    for (const cell of body.querySelectorAll('.next td, .details td')) cell.setAttribute('colspan', String(cells.length));
     if (focused >= 0) (controls()[focused] ?? toggle).focus({ preventScroll: true });
   }
 }

@@ -65,7 +65,9 @@ function chooseNotice(id, shown) {
     return { title: `No ${plural} yet`, text: 'Adapt the example, then run:', command: `kubectl apply -f /usr/share/neoset/${ADVICE[id].example}` };
   }
   if (shown === 0) return { title: `No ${plural} match the filter` };
-  return id === 'sets' ? sourceNotice(state.pods, 'pods') : undefined;
+  if (id !== 'sets') return undefined;
+  if (state.pods.state !== 'disconnected') return sourceNotice(state.pods, 'pods');
+  return { tone: 'warn', title: 'The pods are not live', text: `${sentence(state.pods.problem)}\nThe grey tiles may be out of date. Bridge keeps retrying.` };
 }
 
 /**
@@ -87,6 +89,9 @@ const CONNECTIONS = {
   disconnected: ['bad', 'Disconnected'],
 };
 
+/** @param {string} [connection] */
+const isLost = (connection) => connection === 'disconnected' || connection === 'forbidden';
+
 function render() {
   const current = currentTab();
   for (const id of Object.keys(tabs)) {
@@ -100,9 +105,11 @@ function render() {
     title && element('h2', '', title), text && element('p', '', ...prose(text)), command && element('code', '', command)));
 
   const connection = lost ? 'disconnected' : (state?.[current].state ?? 'loading');
-  const [badgeTone, label] = CONNECTIONS[connection];
+  const lacksPods = current === 'sets' && connection === 'live' && isLost(state?.pods.state);
+  const [badgeTone, label] = lacksPods ? ['warn', 'Pods not live'] : CONNECTIONS[connection];
   announce('connection', element('span', `badge ${badgeTone}`, label));
-  byId(current).classList.toggle('stale', connection === 'disconnected' || connection === 'forbidden');
+  byId(current).classList.toggle('stale', isLost(connection));
+  byId(current).classList.toggle('stale-pods', lacksPods);
 }
 
 /** @param {string} id */

@@ -68,13 +68,22 @@ function duration(minutes) {
 }
 
 /**
+ * A canary is held once only the pods that its partition holds back are left.
+ * @param {NeoSet} set
+ */
+function waitsForPerson({ blocked, paused, pods }) {
+  const left = pods.filter((pod) => pod.state !== 'done');
+  return blocked || paused || (left.length > 0 && left.every((pod) => pod.state === 'held back'));
+}
+
+/**
  * The phase describes only the rollout, so it is never green while something else is unmet.
  * @param {NeoSet} set
  */
 function toneOf(set) {
   const tone = phaseTone(set.phase);
   if (set.stalled || set.overlap || tone === 'bad' || set.pods.some((pod) => pod.state === 'broken')) return 'bad';
-  if (set.blocked) return 'warn';
+  if (waitsForPerson(set)) return 'warn';
   return set.reason && tone === 'good' ? 'busy' : tone;
 }
 
@@ -84,7 +93,7 @@ function toneOf(set) {
  */
 export function rank(set) {
   if (toneOf(set) === 'bad') return 0;
-  return set.blocked ? 1 : 2;
+  return waitsForPerson(set) ? 1 : 2;
 }
 
 /**
