@@ -125,6 +125,14 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_RESULT_SUCCEEDED "succeeded"
 #define HISTORY_RESULT_POSTPONED "postponed"
 #define HISTORY_RESULT_FAILED "failed"
+/* A hook that runs for an eviction has the cause HISTORY_EVICTION. Its result adds how long that has waited.
+ */
+#define HISTORY_CAUSE_OF_HOOK "cause"
+#define HISTORY_WAITED_US "waited_us"
+/* Also in the `intent` that drops such a hook from the status: {pod, result}. */
+#define HISTORY_EVICTION "eviction"
+#define HISTORY_RESULT_EVICTED "evicted"
+#define HISTORY_RESULT_CALLED_OFF "called-off"
 #define HISTORY_FAILURE "failure" /* the cause alone, without the hook's name */
 /* In the intent that deletes a pod to recreate it: why. A retry adds HISTORY_ATTEMPT and their limit. */
 #define HISTORY_RECREATES "recreates"
