@@ -1,6 +1,7 @@
 {{- if .Values.enabled }}
 {{- $labels := include "neoset.labels" . }}
 {{- $placement := include "neoset.placement" . }}
+{{- $evictions := include "neoset.evictionHooks" . | fromJson }}
 {{- $component := dict }}
 {{- if .Values.historyOnly }}{{ $component = dict "app.kubernetes.io/component" "recorder" }}{{ end }}
 apiVersion: apps/v1
@@ -24,6 +25,10 @@ spec:
     spec:
       serviceAccountName: neoset-controller
       enableServiceLinks: false
+      {{- if $evictions.namespaces }}
+      # The leader first finishes the waiting evictions, for up to 25 s.
+      terminationGracePeriodSeconds: 55
+      {{- end }}
       securityContext: {{ include "neoset.podSecurityContext" . }}
       {{- $nodeSelector := deepCopy (.Values.nodeSelector | default dict) }}
       {{- with .Values.image.architecture }}
@@ -114,6 +119,12 @@ spec:
             {{- end }}
             - --keep-logs
             {{- end }}
+            {{- with $evictions.namespaces }}
+            - --eviction-listen=:10250
+            {{- range . }}
+            - --eviction-namespace={{ . }}
+            {{- end }}
+            {{- end }}
             {{- range .Values.extraArgs }}
             {{- if and $.Values.watchNamespace (regexMatch "^(-[nA]|--(namespace|all-namespaces)(=|$))" .) }}
             {{- fail (printf "extraArgs contains %s, which contradicts watchNamespace; remove one of them" .) }}
@@ -138,6 +149,10 @@ spec:
             {{- end }}
           ports:
             - {name: http, containerPort: 9780}
+            {{- if $evictions.namespaces }}
+            # The kubelet's port, which the firewalls of private clusters admit from the API server.
+            - {name: evictions, containerPort: 10250}
+            {{- end }}
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10
@@ -156,6 +171,9 @@ spec:
           volumeMounts:
             - {name: journal, mountPath: /var/lib/neoset}
             - {name: tmp, mountPath: /tmp}
+            {{- if $evictions.namespaces }}
+            - {name: evictions, mountPath: /etc/neoset/evictions, readOnly: true}
+            {{- end }}
             {{- if .Values.gitlabcore.enabled }}
             - {name: keyring, mountPath: /etc/neoset/keyring, readOnly: true}
             {{- end }}
@@ -164,6 +182,16 @@ spec:
             {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- if $evictions.namespaces }}
+        - name: evictions
+          # Optional, so that a missing certificate stops only the webhook, and not the controller.
+          projected:
+            sources:
+              - secret: {name: neoset-evictions, optional: true}
+              {{- with $evictions.tlsSecret }}
+              - secret: {name: {{ quote . }}, optional: true}
+              {{- end }}
+        {{- end }}
         {{- if .Values.gitlabcore.enabled }}
         - name: keyring
           {{- if include "neoset.defaultKeyring" . }}
