@@ -63,6 +63,8 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: NEOSET_HISTORY_PORT, value: "9781"}
+            # "off": StatefulSets get no history.
+            - {name: NEOSET_DEFAULT_RECORDING, value: "on"}
           ports:
             - name: http
               containerPort: 9780

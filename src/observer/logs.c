@@ -319,7 +319,8 @@ static void follow_containers(struct log_keeper *keeper, const struct workload *
 void logs_follow(struct log_keeper *keeper, const struct subject *member, const cJSON *before,
                  const cJSON *pod)
 {
-    if (!keeper->services->keeps_logs)
+    bool is_skipped = member->workload->kind == KUBE_STATEFULSET && keeper->services->skips_statefulset_logs;
+    if (!keeper->services->keeps_logs || is_skipped)
         return;
     follow_containers(keeper, member->workload, pod, true);
     follow_containers(keeper, member->workload, pod, false);

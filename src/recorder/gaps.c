@@ -24,6 +24,8 @@ static void note_gap(const struct recorder *recorder, int64_t until_us)
         json_add_int64(detail, HISTORY_UNTIL_US, until_us);
     journal_note(recorder->controller.journal, (struct journal_entry){.action = HISTORY_NOTE_GAP}, detail);
     journal_commit_soon(recorder->controller.journal);
+    if (!recorder->is_started) /* permission.c has warned */
+        return;
     char since[TIME_TEXT_SIZE];
     time_format_seconds(recorder->gap_since_us, since);
     manager_report(recorder->controller.manager, until_us ? REPORT_INFO : REPORT_WARNING, NULL,
@@ -51,7 +53,7 @@ void gaps_check(struct recorder *recorder)
                                                     : HISTORY_REASON_DISCONNECTED;
         for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next)
             tracked->unseen_us = tracked->unseen_us ?: recorder->watched_us;
-        if (was_suspended || controller_has_listed(controller))
+        if (recorder->is_started && (was_suspended || controller_has_listed(controller)))
             controller_relist(controller);
     }
     if (recorder->gap_reason && !recorder->gap_since_us && tracking_may_record(controller)) {

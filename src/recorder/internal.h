@@ -66,7 +66,10 @@ struct recorded_set {
 struct recorder {
     struct controller controller; /* first, because callbacks get its address */
     struct recorded_set *sets;
-    cJSON *deleted; /* by key: the last release of the most recently deleted StatefulSets */
+    cJSON *deleted;  /* by key: the last release of the most recently deleted StatefulSets */
+    bool is_started; /* its watches are; until then it waits for the permission */
+    bool was_denied;
+    struct env_timer *review; /* the next request for that permission */
     struct env_timer *tick;
     int64_t start_boot_us, tick_boot_us, tick_us;
     int64_t watched_us;     /* no watch had failed until then */
@@ -81,6 +84,13 @@ struct recorder {
     int64_t next_list_boot_us;
     struct past *past; /* until the time before a first start is noted; else NULL */
 };
+
+/* recorder.c */
+void recorder_start(struct recorder *recorder);
+
+/* permission.c */
+/* Calls recorder_start() once this process may watch StatefulSets. context is the recorder. */
+void permission_ask(void *context);
 
 /* sets.c */
 struct recorded_set *recorded_find(const struct recorder *recorder, const char *key);

@@ -185,6 +185,8 @@ static const char *find_trouble(void *context)
 {
     const struct recorder *recorder = context;
     const struct controller *controller = context;
+    if (recorder->was_denied && !recorder->is_started)
+        return NULL;
     if (recorder->past && journal_health(controller->journal) != JOURNAL_WELL)
         return "the journal's disk is full";
     /* A list fails only after 90 s if the server hangs. */
@@ -202,7 +204,7 @@ static void tick(void *context)
     past_continue(recorder);
     if (find_trouble(recorder))
         manager_check_once(recorder->controller.manager);
-    for (const struct recorded_set *set = recorder->sets; set; set = set->hh.next)
+    for (const struct recorded_set *set = recorder->sets; set && recorder->is_started; set = set->hh.next)
         if (set->baseline_seq && baseline_is_due(recorder, set) && tracking_may_record(&recorder->controller))
             loop_wake(recorder->controller.loop, set->key);
 }
@@ -215,7 +217,7 @@ static int64_t server_hash(const struct kube_config *config)
 
 char *recorder_other_context(struct journal *journal, const struct kube_config *config)
 {
-    CLEANUP_JSON cJSON *last = config->context_name ? journal_last_recording(journal) : NULL;
+    CLEANUP_JSON cJSON *last = config->context_name ? journal_last_recording(journal, INT64_MAX) : NULL;
     bool is_same = json_int64_or(last, "server_hash", 0) == server_hash(config);
     return is_same ? NULL : xstrdup_or_null(json_str(last, "context"));
 }
@@ -226,7 +228,7 @@ static void resume(void *context)
 {
     struct recorder *recorder = context;
     const struct controller *controller = &recorder->controller;
-    for (const struct recorded_set *set = recorder->sets; set; set = set->hh.next)
+    for (const struct recorded_set *set = recorder->sets; set && recorder->is_started; set = set->hh.next)
         loop_wake(controller->loop, set->key);
     if (!tracking_may_record(controller) || recorder->noted_epoch == journal_epoch(controller->journal))
         return;
@@ -270,16 +272,20 @@ static bool is_ready(void *context, const char **ret_why)
 
 static bool is_quiet(void *context)
 {
+    const struct recorder *recorder = context;
     const char *why = NULL;
-    return controller_is_fresh(context, &why) && !((const struct recorder *)context)->past;
+    if (!recorder->is_started)
+        return recorder->was_denied;
+    return controller_is_fresh(context, &why) && !recorder->past;
 }
 
 static void write_metrics(void *context, struct buf *text)
 {
     const struct recorder *recorder = context;
+    bool is_watching = recorder->is_started && !recorder->gap_reason;
     metrics_write(text, "neoset_recording", "gauge",
                   "1 if this process journals the history of StatefulSets.",
-                  tracking_may_record(&recorder->controller) && !recorder->gap_reason);
+                  is_watching && tracking_may_record(&recorder->controller));
     metrics_write(text, "neoset_recorded_statefulsets", "gauge", "StatefulSets known to the recorder.",
                   (int64_t)recorder->controller.store->set_count);
 }
@@ -289,6 +295,7 @@ static void recorder_free(void *context)
     struct recorder *recorder = context;
     struct controller *controller = &recorder->controller;
     env_timer_cancel(controller->env, &recorder->tick);
+    env_timer_cancel(controller->env, &recorder->review);
     kube_call_cancel(controller->client, &recorder->listing);
     journal_on_pruning(controller->journal, NULL, &recorder->pruned_seq);
     past_free(recorder);
@@ -301,6 +308,13 @@ static void recorder_free(void *context)
     json_delete(recorder->deleted);
     free(recorder->listing_key);
     free(recorder);
+}
+
+void recorder_start(struct recorder *recorder)
+{
+    recorder->is_started = true;
+    records_restore(recorder);
+    controller_start_watches(&recorder->controller);
 }
 
 void recorder_add(struct manager *manager)
@@ -335,11 +349,13 @@ void recorder_add(struct manager *manager)
     controller_start_tracking(controller);
     recorder->deleted = json_new_object();
     baselines_restore(recorder);
-    records_restore(recorder);
     past_start(recorder);
-    controller_start_watches(controller);
     recorder->start_boot_us = recorder->tick_boot_us = env_boot_us(controller->env);
     recorder->tick_us = recorder->watched_us = recorder->heard_us = env_wall_us(controller->env);
+    if (services->is_history_only)
+        recorder_start(recorder);
+    else
+        permission_ask(recorder);
     tick(recorder);
     manager_add(manager, &ops, recorder);
 }

@@ -73,6 +73,10 @@ rules:
     # steps `create-statefulset`, `restore-template`, `restore-managers`, `block`. None is ever deleted.
     # With --resize-abandoned=0, remove this rule.
     verbs: [get, list, create, patch]
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    # To record their history. Without it, the controller warns once and does its other work.
+    verbs: [list, watch]
   - apiGroups: [""]
     resources: [services]
     # Such a StatefulSet is not recreated if its Service has gone too, as after `helm uninstall`.

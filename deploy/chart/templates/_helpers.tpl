@@ -3,6 +3,14 @@
   {{- if not (or .Values.volumesOnly .Values.historyOnly) }}true{{ end }}
 {{- end }}
 
+{{- define "neoset.recordsByDefault" }}
+  {{- if and (kindIs "invalid" .Values.recordStatefulSets) (include "neoset.reconcilesNeoSets" .) }}true{{ end }}
+{{- end }}
+
+{{- define "neoset.recordsStatefulSets" }}
+  {{- if or .Values.historyOnly .Values.recordStatefulSets (include "neoset.recordsByDefault" .) }}true{{ end }}
+{{- end }}
+
 {{- define "neoset.expandsVolumes" }}
   {{- if or .Values.resizeStatefulSets .Values.volumesOnly }}true{{ end }}
 {{- end }}
@@ -94,6 +102,9 @@ Our spread constraint could collide with the user's, because Kubernetes refuses 
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
 - {name: NEOSET_HISTORY_PORT, value: "9781"}
+  {{- if include "neoset.recordsByDefault" . }}
+- {name: NEOSET_DEFAULT_RECORDING, value: "on"}
+  {{- end }}
 - {name: ENABLE_BRIDGE, value: {{ .Values.gitlabcore.enabled | default false | quote }}}
   {{- if .Values.gitlabcore.enabled }}
 - {name: HELM_CHARTS, value: /charts}

@@ -194,6 +194,7 @@ struct manager *manager_make(const struct manager_options *options)
                                           .contains_bugs = options->contains_bugs,
                                           .records_users = options->records_users,
                                           .keeps_logs = options->keeps_logs,
+                                          .skips_statefulset_logs = options->skips_statefulset_logs,
                                           .journal_path = options->journal_path,
                                           .is_history_only = options->is_history_only};
     services->unjournaled = unjournaled_make(&(struct unjournaled_options){.env = options->env,

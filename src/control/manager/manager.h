@@ -32,6 +32,7 @@ struct manager_options {
     bool records_users;   /* an admission policy keeps HISTORY_USERS_ANNOTATION, so it can be believed */
     bool is_history_only; /* it writes nothing but its Lease, and counts as no leader */
     bool keeps_logs;      /* needs journal_path */
+    bool skips_statefulset_logs;
     /* A log line. object: "NeoSet/default/mysql", or NULL. */
     void (*report)(void *context, enum report_level level, const char *object, const char *sentence);
     /* A log line for programs to read, with a fixed message. May be NULL. */
@@ -103,6 +104,7 @@ struct manager_services {
     bool records_users;
     bool is_history_only;
     bool keeps_logs;
+    bool skips_statefulset_logs;
     const char *journal_path; /* or NULL */
 };
 /* Valid from manager_make() to manager_free(). */

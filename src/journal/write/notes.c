@@ -78,13 +78,13 @@ static void take_detail(void *context, const struct journal_entry *note)
     (void)json_parse(note->detail, strlen(note->detail), context, NULL);
 }
 
-cJSON *journal_last_recording(struct journal *journal)
+cJSON *journal_last_recording(struct journal *journal, int64_t entries)
 {
     cJSON *detail = NULL;
     each_earlier(journal,
                  EARLIER_ENTRIES " AND action = '" HISTORY_NOTE_RECORDING
                                  "' AND detail NOTNULL ORDER BY seq DESC LIMIT 1",
-                 journal->run, take_detail, (void *)&detail);
+                 entries, take_detail, (void *)&detail);
     return detail;
 }
 

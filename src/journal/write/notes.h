@@ -18,7 +18,8 @@ void journal_commit_unless_notes(struct journal *journal);
  */
 void journal_recent_notes_each(struct journal *journal,
                                void (*each)(void *context, const struct journal_entry *note), void *context);
-/* The detail of the newest `recording` note of earlier runs, or NULL. It blocks too. The caller frees it. */
-cJSON *journal_last_recording(struct journal *journal);
+/* The detail of the newest `recording` note among so many last entries of earlier runs, or NULL. It blocks
+ * too. The caller frees it. */
+cJSON *journal_last_recording(struct journal *journal, int64_t entries);
 /* The wall time of the previous run's last entry, or 0. It blocks too. */
 int64_t journal_previous_run_end_us(struct journal *journal);

@@ -8,10 +8,13 @@ read -ra ports < <(free_ports 2 | xargs)
 install_chart() { "$helm" upgrade --install --create-namespace --set replicas=0 "$@"; }
 deploy() { install_chart neoset deploy/chart -n neoset-system "$@"; }
 start_replica() { # NUMBER
-    local flags
+    local flags recording
+    recording=$(ns=neoset-system get sts/neoset-controller \
+        '.spec.template.spec.containers[0].env[] | select(.name == "NEOSET_DEFAULT_RECORDING").value')
     mapfile -t flags < <(ns=neoset-system get sts/neoset-controller '.spec.template.spec.containers[0].args[]')
-    start_process "replica-$1" env "POD_NAME=replica-$1" "$build/neoset-controller" "${flags[@]}" "${replica_flags[@]}" \
-        --kubeconfig "$state/account.kubeconfig" --journal "$state/journal-$1.db" --listen "127.0.0.1:${ports[$1]}"
+    start_process "replica-$1" env "POD_NAME=replica-$1" "NEOSET_DEFAULT_RECORDING=$recording" \
+        "$build/neoset-controller" "${flags[@]}" "${replica_flags[@]}" --kubeconfig "$state/account.kubeconfig" \
+        --journal "$state/journal-$1.db" --listen "127.0.0.1:${ports[$1]}"
 }
 readiness() { curl -sS --noproxy '*' "http://127.0.0.1:${ports[$1]}/readyz"; } # NUMBER
 permitted_writes() {

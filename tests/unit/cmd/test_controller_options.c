@@ -54,6 +54,26 @@ static void without_options_the_defaults_hold(void **state)
     controller_settings_done(&settings);
 }
 
+static void default_recording_covers_neither_logs_nor_volumes_only(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *flag;
+        bool records, keeps_their_logs;
+    } rows[] = {{"--keep-logs", true, false},
+                {"--record-statefulsets", true, true},
+                {"--history-only", true, true},
+                {"--volumes-only", false, false}};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct controller_settings settings;
+        CLEANUP_OPTIONS struct options *options =
+            parse((const char *const[]){"--default-recording=on", rows[i].flag, NULL}, &settings);
+        assert_int_equal(settings.records_statefulsets, rows[i].records);
+        assert_int_equal(!settings.skips_statefulset_logs, rows[i].keeps_their_logs);
+        controller_settings_done(&settings);
+    }
+}
+
 static void what_is_given_counts(void **state)
 {
     (void)state;
@@ -171,6 +191,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(without_options_the_defaults_hold),
+        cmocka_unit_test(default_recording_covers_neither_logs_nor_volumes_only),
         cmocka_unit_test(what_is_given_counts),
         cmocka_unit_test(what_makes_no_sense_is_refused_with_a_sentence),
         cmocka_unit_test(retention_is_read_in_either_order),

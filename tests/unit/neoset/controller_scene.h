@@ -51,6 +51,7 @@ struct scene {
     bool is_history_only;
     bool has_side_files; /* the manager knows the journal's path */
     bool keeps_logs;
+    bool skips_statefulset_logs;
     bool server_is_away; /* for a route that a test makes */
 };
 
@@ -130,6 +131,7 @@ static inline void make_program(struct scene *scene, struct program *program, co
         .once = scene->once,
         .is_history_only = scene->is_history_only,
         .keeps_logs = scene->keeps_logs,
+        .skips_statefulset_logs = scene->skips_statefulset_logs,
         .journal_path = scene->has_side_files ? journal_path : NULL,
         .version = "test",
         .report = report,

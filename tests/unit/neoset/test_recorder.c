@@ -4,6 +4,7 @@
 #include "cluster_scene.h"
 
 #include "control/manager/notice.h"
+#include "journal/kept_logs.h"
 #include "journal/reader.h"
 #include "journal/write/notes.h"
 #include "recorder/recorder.h"
@@ -595,6 +596,69 @@ SCENARIO(only_a_recreation_by_neoset_names_the_deletion_as_its_own)
     assert_int_equal(entries(TEXT("action = 'delete' AND detail ->> 'identity' = '%s'", resized)), 1);
 }
 
+static bool deny_review(void *context, struct env_sim_call *call)
+{
+    (void)context;
+    static const char denial[] =
+        "{\"apiVersion\":\"authorization.k8s.io/v1\",\"kind\":\"SelfSubjectAccessReview\","
+        "\"metadata\":{},\"status\":{\"allowed\":false}}";
+    assert_null(strstr(call->path, "/statefulsets"));
+    if (!strstr(call->path, "/selfsubjectaccessreviews"))
+        return false;
+    env_sim_http_answer(call, 201, NULL, 0, denial, strlen(denial));
+    return true;
+}
+
+SCENARIO(a_controller_without_the_permission_warns_once_and_records_when_it_gets_it)
+{
+    struct program *program = &cluster.scene->program;
+    create_statefulset("db:1", "");
+    cluster.scene->is_history_only = false;
+    sim_server_intercept(cluster.scene->server, deny_review);
+    record();
+    assert_non_null(strstr(program->said, "StatefulSets are not recorded"));
+    *program->said = '\0';
+    create_set(cluster.scene, 2, 1, "mysql:8.0");
+    run_for(600);
+    assert_string_equal(program->said, "");
+    assert_int_equal(entries("action = 'create-pod'"), 2);
+    assert_int_equal(entries("object = 'StatefulSet'"), 0);
+    assert_all("action = 'gap'", "until_us", "-");
+    sim_server_intercept(cluster.scene->server, NULL);
+    run_for(90);
+    deploy("db:2", 120);
+    assert_operations("rollout db:1 found, rollout db:2 completed");
+    assert_int_equal(entries("action = 'recording'"), 1);
+    assert_int_equal(entries("action = 'gap' AND detail ->> 'until_us' - (detail ->> 'since_us') > 600e6"),
+                     1);
+}
+
+static bool serve_log(void *context, struct env_sim_call *call)
+{
+    (void)context;
+    if (!strstr(call->path, "/log?"))
+        return false;
+    env_sim_http_answer(call, 200, NULL, 0, "crashed", strlen("crashed"));
+    return true;
+}
+
+SCENARIO(a_recording_by_default_keeps_no_logs)
+{
+    const char *journal = cluster.scene->files.path;
+    cluster.scene->has_side_files = cluster.scene->keeps_logs = cluster.scene->skips_statefulset_logs = true;
+    sim_server_intercept(cluster.scene->server, serve_log);
+    record_new_set("");
+    deploy("db:crash", 120);
+    assert_int_equal(entries("action = 'log'"), 0);
+    kill_recorder();
+    cluster.scene->skips_statefulset_logs = false;
+    record();
+    run_for(120);
+    assert_true(entries("action = 'log'") > 0);
+    kept_logs_prune(journal, INT64_MAX);
+    assert_int_equal(remove(TEXT("%s-logs", journal)), 0);
+}
+
 SCENARIO(a_silent_connection_is_a_gap_from_its_last_event)
 {
     fault(cluster.scene, "freeze=70s,verb=watch,times=0");
@@ -803,6 +867,9 @@ int main(void)
         TEST(a_new_template_in_a_recreation_is_a_release),
         TEST(a_revision_that_is_created_again_is_no_release),
         TEST(a_recreation_over_pods_takes_no_earlier_cause),
+        TEST(only_a_recreation_by_neoset_names_the_deletion_as_its_own),
+        TEST(a_controller_without_the_permission_warns_once_and_records_when_it_gets_it),
+        TEST(a_recording_by_default_keeps_no_logs),
         TEST(a_silent_connection_is_a_gap_from_its_last_event),
         TEST(a_quiet_time_is_proven_without_entries_and_after_a_kill),
         TEST(neosets_that_cannot_be_watched_have_a_gap),

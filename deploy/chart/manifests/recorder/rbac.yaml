@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# What neoset-controller reads for --record-statefulsets or --history-only.
+# What neoset-controller reads to record StatefulSets with --history-only or --volumes-only. ../rbac.yaml includes it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
