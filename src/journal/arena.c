@@ -18,7 +18,7 @@ const void *arena_copy(struct arena *arena, const void *bytes, size_t length)
         return NULL;
     struct arena_chunk *chunk = arena->chunks;
     if (!chunk || chunk->room - chunk->used < length) {
-        size_t room = MAX((size_t)CHUNK_BYTES, length);
+        size_t room = MAX(arena->chunk_bytes ?: (size_t)CHUNK_BYTES, length);
         chunk = xmalloc(sizeof(*chunk) + room);
         *chunk = (struct arena_chunk){.next = arena->chunks, .room = room};
         arena->chunks = chunk;

@@ -9,6 +9,7 @@ struct arena_chunk;
 struct arena {
     struct arena_chunk *chunks; /* newest first */
     size_t bytes;               /* held */
+    size_t chunk_bytes;         /* optional, for one of many arenas that each hold little */
 };
 
 /* NULL stays NULL. Aligned for bytes only. */

@@ -43,6 +43,7 @@ run() { "$audit" "$@" --journal "$journal"; }
 measure() {
     local round TIMEFORMAT='%3U %3S'
     for ((round = 0; round < ROUNDS; round++)); do
+        rm -f "$scratch/saved.db"
         time /usr/bin/time -f %M -a -o "$scratch/rss" "$@" >"$scratch/out" 2>"$scratch/err"
     done 2>"$scratch/times"
     cpu_ms=$(awk '{ print int(($1 + $2) * 1000) }' "$scratch/times" | sort -n | head -n 1)
@@ -91,6 +92,8 @@ for table in entries steps events; do
     report "$table by time, 10,000 rows" export "$table" --since "$(days_before 4)" --limit 10000
     report "$table by object" export "$table" --for "NeoSet/$object"
 done
+for table in events members phases; do report "the first 10 $table" export "$table" --limit 10; done
+report "members of one day" export members --since "$day"
 report "in-doubt" in-doubt
 report "runs" runs
 report "postmortem of an operation" postmortem "$(run list --outcome failed --limit 1 -o name)"
@@ -104,8 +107,9 @@ report "stats by week" stats --by week
 declare -A export_ms
 for table in entries events operations hooks steps outages failovers overlaps waits incidents members phases components; do
     measure "$audit" export "$table" --journal "$scratch/tenth.db"
-    against "export $table / a tenth of the entries" "$cpu_ms" 1200 '' export "$table"
+    against "export $table / a tenth of the entries" "$cpu_ms" 1200 100 export "$table"
     export_ms[$table]=$cpu_ms
+    all_ms=$((${all_ms:-0} + cpu_ms))
 done
 measure sqlite3 -readonly -csv "$journal" 'SELECT * FROM entry'
 against "export entries / sqlite3 -csv" "$cpu_ms" 200 64 export entries
@@ -115,6 +119,7 @@ against "sql: steps joined with operations / exports" $((export_ms[steps] + expo
     sql 'SELECT actor, count(*) FROM steps JOIN operations USING (whole_operation) GROUP BY actor'
 against "sql: entries by kind / export" "${export_ms[entries]}" 150 100 sql 'SELECT kind, count(*) FROM entries GROUP BY kind'
 against "sql: all columns of some entries / export" "${export_ms[entries]}" 150 100 sql "SELECT * FROM entries WHERE action = 'failed'"
+against "sql --save / all exports" "$all_ms" '' 100 sql --save "$scratch/saved.db"
 against_earlier() { # GOAL-IN-PERCENT ARGUMENT...
     measure "$earlier" "${@:2}" --journal "$journal"
     against "${*:2} / earlier" "$cpu_ms" "$1" 100 "${@:2}"

@@ -103,10 +103,12 @@ static void append_member(struct writing *writing, bool is_ready)
     int64_t operation = writing->operation;
     long long rollouts = writing->workload.number / WORKLOAD_ENTRIES;
     CLEANUP_FREE char *state =
-        xasprintf("\"uid\":\"pod-%lld\",\"node\":\"node-1\",\"ready\":%s,\"containers\":[{\"name\":\"mysql\","
+        xasprintf("\"since_us\":%lld,\"uid\":\"pod-%lld\",\"node\":\"node-1\",\"ready\":%s,\"containers\":[{"
+                  "\"name\":\"mysql\","
                   "\"image\":\"mysql:8.%lld\"}],"
                   "\"volumes\":[{\"name\":\"data\",\"uid\":\"pvc\",\"volume\":\"pv\",\"capacity\":\"1Gi\"}]",
-                  rollouts, is_ready ? "true" : "false", rollouts);
+                  (long long)writing->wall_us - (is_ready ? 0 : ENTRY_EVERY_US), rollouts,
+                  is_ready ? "true" : "false", rollouts);
     writing->operation = 0;
     append_note(writing, "member", state);
     writing->operation = operation;

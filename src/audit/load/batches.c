@@ -4,6 +4,7 @@
  * a range of buckets. */
 #include "audit/load/batches.h"
 
+#include "audit/load/nearby.h"
 #include "audit/times.h"
 #include "journal/history.h"
 
@@ -30,6 +31,21 @@ struct batches {
 static size_t notes_in_batch(const struct audit *audit)
 {
     return audit->batch_notes ?: BATCH_NOTES;
+}
+
+/* About a third of the entries are notes. */
+static bool exceeds_batch(const struct audit *audit, size_t entries)
+{
+    return entries > 3 * notes_in_batch(audit);
+}
+
+bool batches_are_needed(const struct audit *audit)
+{
+    int64_t entries = 0;
+    for (size_t i = 0; i < audit->count; i++)
+        if (audit_reads(audit, &audit->journals[i]))
+            entries += audit->journals[i].meta->head_seq - audit->journals[i].meta->pruned_seq;
+    return exceeds_batch(audit, (size_t)entries);
 }
 
 static uint8_t bucket_of(const char *namespace, const char *name, size_t name_length)
@@ -121,11 +137,35 @@ int batches_begin(struct audit *audit, const struct audit_filter *range, struct 
             r = find_span(&audit->journals[i], notes, &batches->spans[i], err);
         entries += batches->spans[i].count;
     }
-    /* About a third of the entries are notes. */
-    batches->is_divided = entries > 3 * notes_in_batch(audit);
+    batches->is_divided = exceeds_batch(audit, entries);
     notes.namespace = range->namespace;
     for (size_t i = 0; r == 0 && batches->is_divided && i < audit->count; i++)
         r = index_span(&audit->journals[i], notes, (struct indexing){batches, &batches->spans[i]}, err);
+    return r;
+}
+
+static void index_state(void *context, int64_t seq, const char *namespace, const char *pod)
+{
+    const struct journal_entry note = {.seq = seq, .object = "Pod", .namespace = namespace, .name = pod};
+    index_note(context, &note);
+}
+
+int batches_begin_states(struct audit *audit, const struct audit_filter *range, struct error **err)
+{
+    PRE(!audit->batches);
+    struct batches *batches = audit->batches = xcalloc(1, sizeof *batches);
+    batches->end = BUCKET_FIRST;
+    batches->is_divided = !audit_filter_has_objects(range) && !audit->shared && batches_are_needed(audit);
+    int r = 0;
+    for (size_t i = 0; r == 0 && batches->is_divided && i < audit->count; i++) {
+        const struct audit_journal *journal = &audit->journals[i];
+        if (!audit_reads(audit, journal))
+            continue;
+        size_t count = (size_t)(journal->meta->head_seq - journal->meta->pruned_seq);
+        batches->spans[i] = (struct span){journal->meta->pruned_seq + 1, count, xcalloc(count + 1, 1)};
+        r = nearby_find_states(journal, range, index_state, &(struct indexing){batches, &batches->spans[i]},
+                               err);
+    }
     return r;
 }
 
@@ -148,6 +188,11 @@ bool batches_next(struct audit *audit, int result)
 bool batch_is_selected(const struct audit *audit)
 {
     return audit->batches && audit->batches->is_divided;
+}
+
+bool batch_is_first(const struct audit *audit)
+{
+    return !audit->batches || audit->batches->first == BUCKET_FIRST;
 }
 
 static bool has_bucket(const struct batches *batches, uint8_t bucket)

@@ -35,8 +35,9 @@ struct chronology {
 /* scope, notes and incidents are borrowed. Call chronology_done() in any case. */
 int chronology_begin(struct audit *audit, const struct audit_filter *scope, const struct notes *notes,
                      const struct incidents *incidents, struct chronology *ret, struct error **err);
-/* These two also return the activities that they read. Call activities_done() in any case. */
-int chronology_add_loose_waits(struct chronology *chronology, struct activities *ret, struct error **err);
+/* waits are from activities_read_loose(). */
+void chronology_add_loose_waits(struct chronology *chronology, const struct activities *waits);
+/* It also returns the activities that it read. Call activities_done() in any case. */
 int chronology_add_operation(struct chronology *chronology, const struct whole_operation *operation,
                              struct activities *ret, struct error **err);
 /* An edit that was made in the range while there was no leader is recorded after the range. This adds those

@@ -5,6 +5,8 @@
 
 #include "audit/join/outages.h"
 #include "audit/load/batches.h"
+#include "audit/render/report/export.h"
+#include "audit/times.h"
 
 #include <glob.h>
 #include <zlib.h>
@@ -66,6 +68,36 @@ static char *exports_of(struct history *history, const struct audit_filter *filt
     return history_take(history);
 }
 
+static int compare_lines(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Sorted, because batches can change the order of two workloads' events at the same time. */
+static char *events_of(struct history *history, const struct audit_filter *filter, size_t batch_notes)
+{
+    history->audit.batch_notes = batch_notes;
+    assert_int_equal(audit_export_events(&history->audit, filter, NULL), 0);
+    CLEANUP_FREE char *text = history_take(history);
+    CLEANUP_FREE char **lines = NULL;
+    size_t count = 0;
+    for (char *rest = NULL, *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+        APPEND(lines, count, line);
+    SORT(lines, count, compare_lines);
+    struct buf sorted = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; i < count; i++)
+        buf_addf(&sorted, "%s\n", lines[i]);
+    return buf_take(&sorted);
+}
+
+static void expect_same_events(struct history *history)
+{
+    CLEANUP_FREE char *at_once = events_of(history, &(struct audit_filter){0}, 0);
+    CLEANUP_FREE char *in_batches =
+        events_of(history, &(struct audit_filter){0}, notes_for_few_batches(history));
+    assert_string_equal(at_once, in_batches);
+}
+
 static void expect_same_exports(struct history *history, const struct audit_filter *filter)
 {
     CLEANUP_FREE char *at_once = exports_of(history, filter, 0);
@@ -73,13 +105,15 @@ static void expect_same_exports(struct history *history, const struct audit_filt
     assert_string_equal(at_once, in_batches);
 }
 
-/* A query on several tables judges the history as a whole, and one on a single table does it in batches. */
+/* A query on several tables judges a short history as a whole, and one on a single table does it in batches.
+ */
 static void expect_same_tables(struct history *history)
 {
     static const struct audit_filter all = {0};
     history->audit.batch_notes = notes_for_few_batches(history);
     assert_int_equal(audit_sql(&history->audit, "SELECT * FROM outages", NULL, &all, NULL), 0);
     CLEANUP_FREE char *in_batches = history_take(history);
+    history->audit.batch_notes = 0;
     assert_int_equal(audit_sql(&history->audit,
                                "SELECT * FROM outages WHERE (SELECT count(*) FROM incidents) >= 0", NULL,
                                &all, NULL),
@@ -114,6 +148,9 @@ static void expect_same_rows(const char *pattern)
     }
     expect_same_exports(&history, &(struct audit_filter){0});
     expect_same_exports(&history, &(struct audit_filter){.since_us = middle_us, .limit = 20});
+    expect_same_exports(&history,
+                        &(struct audit_filter){.since_us = middle_us, .until_us = middle_us + 30 * US_PER_S});
+    expect_same_events(&history);
     expect_same_tables(&history);
     history_teardown(&history);
 }
@@ -172,11 +209,83 @@ static void each_state_is_read_in_one_batch(void **state)
     history_teardown(&history);
 }
 
+static void note_state(struct history *history, const char *set, bool is_pod, const char *members)
+{
+    CLEANUP_FREE char *pod = xasprintf("%s-0", set),
+                      *detail = xasprintf("{\"owner\":\"NeoSet/%s\",\"uid\":\"a\",%s}", set, members);
+    journal_append(history->fixture.journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                                                     .action = is_pod ? "member" : "workload",
+                                                                     .object = is_pod ? "Pod" : "NeoSet",
+                                                                     .namespace = "prod",
+                                                                     .name = is_pod ? pod : set,
+                                                                     .detail = detail});
+}
+
+/* The pod of `steady` stays Ready, and that of `flaky` is down for a minute every third day. */
+static void write_months(struct history *history)
+{
+    *history = (struct history){0};
+    journal_fixture_setup(&history->fixture);
+    journal_fixture_open(&history->fixture);
+    static const char *const sets[] = {"steady", "flaky"};
+    for (size_t i = 0; i < ARRAY_SIZE(sets); i++) {
+        note_state(history, sets[i], false, "\"replicas\":1");
+        note_state(history, sets[i], true, "\"ready\":true");
+    }
+    for (int day = 0; day < 90; day += 3) {
+        history_pass(history, 60 * US_PER_S);
+        note_state(history, "flaky", true, "\"node\":\"a\"");
+        history_pass(history, 60 * US_PER_S);
+        note_state(history, "flaky", true, "\"ready\":true");
+        history_pass(history, 3 * DAY_US);
+    }
+    note_state(history, "steady", true, "\"node\":\"a\"");
+    history_pass(history, US_PER_S);
+    journal_fixture_crash(&history->fixture);
+    history_catch(history);
+    assert_int_equal(audit_open(&history->audit, &(const char *){history->fixture.path}, 1, NULL), 0);
+    history->audit.look.format = SHEET_JSONL;
+}
+
+static void the_first_rows_and_one_day_are_as_in_the_whole_history(void **state)
+{
+    (void)state;
+    struct history history;
+    write_months(&history);
+    int64_t day_us = history.audit.journals->meta->created_us + 45 * DAY_US;
+    const struct audit_filter filters[] = {{.limit = 1},
+                                           {.limit = 4},
+                                           {.limit = 50},
+                                           {.since_us = day_us, .limit = 3},
+                                           {.since_us = day_us, .until_us = day_us + DAY_US}};
+    for (const struct audit_filter *filter = filters; filter < filters + ARRAY_SIZE(filters); filter++) {
+        expect_same_exports(&history, filter);
+        CLEANUP_FREE char *at_once = events_of(&history, filter, 0),
+                          *in_part = events_of(&history, filter, 1);
+        assert_non_null(strstr(at_once, "flaky"));
+        assert_string_equal(at_once, in_part);
+    }
+    history_teardown(&history);
+}
+
+static void rows_stay_in_memory_without_a_temporary_directory(void **state)
+{
+    (void)state;
+    struct history history;
+    write_months(&history);
+    setenv("TMPDIR", "/dev/null/none", 1);
+    expect_same_events(&history);
+    unsetenv("TMPDIR");
+    history_teardown(&history);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(recorded_days_keep_their_rows),
         cmocka_unit_test(journals_of_each_release_keep_their_rows),
+        cmocka_unit_test(the_first_rows_and_one_day_are_as_in_the_whole_history),
+        cmocka_unit_test(rows_stay_in_memory_without_a_temporary_directory),
         cmocka_unit_test(each_state_is_read_in_one_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

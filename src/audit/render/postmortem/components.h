@@ -7,6 +7,7 @@
 #include "audit/render/postmortem/course.h"
 #include "audit/render/postmortem/document.h"
 
+bool component_is_during(const struct incident *incident, const struct component_down *down);
 /* The worst outage of a component that overlaps this time of its GitLabCore, or NULL. */
 const struct component_down *review_worst_component(const struct review *review,
                                                     const struct incident *incident);

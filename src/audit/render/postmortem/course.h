@@ -51,7 +51,7 @@ struct course {
     const struct review *review;
     const struct incident *incident;
     const struct workload *workload; /* NULL without member states */
-    bool has_components; /* its outages are those of a GitLabCore */
+    bool has_components;             /* its outages are those of a GitLabCore */
     struct down_parts parts;
     struct course_row *rows; /* oldest first */
     size_t count, left_out;
@@ -63,7 +63,14 @@ void course_shorten(struct course *course);
 void course_done(struct course *course);
 
 /* Takes the text. */
-struct course_row *course_add_row(struct course *course, enum course_kind kind, int64_t at_us, char *text);
+static inline struct course_row *course_add_row(struct course *course, enum course_kind kind, int64_t at_us,
+                                                char *text)
+{
+    struct course_row row = {kind, at_us, at_us, .count = 1, .order = course->count};
+    row.text = text;
+    return APPEND(course->rows, course->count, row);
+}
+
 /* Oldest first. */
 int course_rows_compare(const struct course_row *left, const struct course_row *right);
 /* Whether the incident's start is known well enough to say how long before it an edit came. */

@@ -171,7 +171,7 @@ static void print_rows(const struct review *review, const struct table *table, s
         components_add_rows(&rows, &review->incidents, &review->scope);
     else if (!table->fill)
         members_add_rows(&rows, &review->incidents.members, &review->scope);
-    sorted_rows_print(&rows, sheet, review->scope.limit);
+    (void)sorted_rows_print(&rows, sheet, review->scope.limit, NULL); /* they are in memory */
     sorted_rows_done(&rows);
     for (size_t i = 0; table->fill && i < table->count; i++) {
         struct audit_row row = {0};
@@ -191,7 +191,8 @@ void postmortem_print_events(const struct review *review)
 }
 
 /* An existing file is replaced only by a complete one. Without a table, it gets the sheet. */
-static int write_file(const struct review *review, const struct table *table, const char *path, struct error **err)
+static int write_file(const struct review *review, const struct table *table, const char *path,
+                      struct error **err)
 {
     CLEANUP_FREE char *temporary = xasprintf("%s.XXXXXX", path);
     CLEANUP_CLOSE int fd = mkostemp(temporary, O_CLOEXEC);
@@ -212,7 +213,8 @@ static int write_file(const struct review *review, const struct table *table, co
     return r;
 }
 
-static int write_in(const char *directory, const struct review *review, const struct table *table, struct error **err)
+static int write_in(const char *directory, const struct review *review, const struct table *table,
+                    struct error **err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/%s.csv", directory, table ? table->name : "summary");
     int r = real_make_directory(NULL, directory, NULL, err);
@@ -225,7 +227,8 @@ bool postmortem_is_one_file(const char *target)
 {
     const char *extension = strrchr(target, '.');
     struct stat status;
-    return extension && strcasecmp(extension, ".csv") == 0 && !(stat(target, &status) == 0 && S_ISDIR(status.st_mode));
+    return extension && strcasecmp(extension, ".csv") == 0 &&
+           !(stat(target, &status) == 0 && S_ISDIR(status.st_mode));
 }
 
 int postmortem_write_summary(const struct review *review, const char *target, struct error **err)

@@ -71,29 +71,18 @@ static void add_tally(struct buf *text, const struct tally *tally, const struct 
         buf_addf(text, " (%s%s)", buf_text(&names), count > NAMES_SHOWN ? " and more" : "");
 }
 
-/* A row keeps the place of its first event. */
-static void add_row(struct events *rows, const struct review *review, const struct event *event,
-                    struct event row, const char *message)
-{
-    events_add(rows, row, "%s", message);
-    rows->items[rows->count - 1].order = (size_t)(event - review->chronology.events.items);
-}
-
 /* False if the run has nothing to count. */
-static bool add_run(struct events *rows, const struct review *review, const struct item *run, size_t length)
+static bool add_run(struct folded_events *rows, const struct review *review, const struct item *run,
+                    size_t length)
 {
     CLEANUP_BUF struct buf counts = BUF_INIT(SIZE_MAX);
     for (size_t i = 0; i < ARRAY_SIZE(tallies); i++)
         add_tally(&counts, &tallies[i], run, length);
     if (counts.length == 0)
         return false;
-    struct event row = *run->event;
-    row.actor = NULL;
-    if (!owner_is_statefulset(row.owner))
-        row.actor = ACTOR_CONTROLLER;
-    CLEANUP_FREE char *message = xasprintf(
-        "Routine until %s: %s", phrase_time(review, run[length - 1].event->at_us).text, buf_text(&counts));
-    add_row(rows, review, run->event, row, message);
+    char *text = xasprintf("Routine until %s: %s", phrase_time(review, run[length - 1].event->at_us).text,
+                           buf_text(&counts));
+    APPEND(rows->rows, rows->count, (struct folded_row){run->event, text});
     return true;
 }
 
@@ -136,10 +125,10 @@ static bool repeats_preemption(const struct review *review, const struct event *
 
 static int by_place(const void *a, const void *b)
 {
-    return COMPARE(((const struct event *)a)->order, ((const struct event *)b)->order);
+    return COMPARE(((const struct folded_row *)a)->event, ((const struct folded_row *)b)->event);
 }
 
-struct events fold_routine(const struct review *review, size_t *ret_folded)
+struct folded_events fold_routine(const struct review *review)
 {
     const struct events *all = &review->chronology.events;
     CLEANUP_FREE struct item *items = xcalloc(all->count + 1, sizeof *items);
@@ -148,21 +137,27 @@ struct events fold_routine(const struct review *review, size_t *ret_folded)
         items[i] = (struct item){&all->items[i], period};
     }
     SORT(items, all->count, by_object_then_time);
-    struct events rows = {0};
-    *ret_folded = 0;
+    struct folded_events rows = {0};
     for (size_t i = 0; i < all->count;) {
         size_t length = run_length(&items[i], all->count - i);
         if (length >= RUN_MIN && add_run(&rows, review, &items[i], length)) {
-            *ret_folded += length;
+            rows.folded += length;
             i += length;
         } else {
             const struct member_warning *warning = items[i].event->warning; /* a crash has its own row */
             if (!repeats_preemption(review, items[i].event) &&
                 !(warning && str_equal(warning->reason, "BackOff")))
-                add_row(&rows, review, items[i].event, *items[i].event, items[i].event->message);
+                APPEND(rows.rows, rows.count, (struct folded_row){items[i].event, NULL});
             i++;
         }
     }
-    SORT(rows.items, rows.count, by_place);
+    SORT(rows.rows, rows.count, by_place);
     return rows;
+}
+
+void folded_events_done(struct folded_events *events)
+{
+    for (size_t i = 0; i < events->count; i++)
+        free(events->rows[i].routine);
+    free(events->rows);
 }

@@ -6,5 +6,14 @@
 #include "audit/render/postmortem/review.h"
 #include "audit/tell/event.h"
 
-/* Oldest first. Call events_done() on the result. *ret_folded: the events that have no row of their own. */
-struct events fold_routine(const struct review *review, size_t *ret_folded);
+struct folded_events {
+    struct folded_row {
+        const struct event *event; /* the first that it stands for */
+        char *routine;             /* the text of a run, or NULL */
+    } *rows;                       /* oldest first */
+    size_t count;
+    size_t folded; /* the events that have no row of their own */
+};
+
+struct folded_events fold_routine(const struct review *review);
+void folded_events_done(struct folded_events *events);

@@ -54,6 +54,37 @@ size_t review_rank(const struct review *review, const struct whole_operation *op
     return rank;
 }
 
+static int compare_workloads(const struct event *left, const struct event *right)
+{
+    return strcmp(left->owner ?: "", right->owner ?: "")
+               ?: strcmp(left->namespace ?: "", right->namespace ?: "");
+}
+
+static int by_workload(const void *a, const void *b)
+{
+    const struct event *left = *(const struct event *const *)a, *right = *(const struct event *const *)b;
+    return compare_workloads(left, right) ?: COMPARE(left, right);
+}
+
+void review_index_events(struct review *review)
+{
+    const struct events *events = &review->chronology.events;
+    review->by_workload = xcalloc(events->count + 1, sizeof(const struct event *));
+    for (size_t i = 0; i < events->count; i++)
+        review->by_workload[i] = &events->items[i];
+    qsort(review->by_workload, events->count, sizeof(const struct event *), by_workload);
+}
+
+const struct event *const *review_events_of(const struct review *review, const char *namespace,
+                                            const char *owner, const struct event *const **ret_end)
+{
+    const struct event key = {.namespace = namespace, .owner = owner};
+    const struct event *const *all = review->by_workload;
+    size_t count = review->chronology.events.count;
+    *ret_end = all + COUNT_LEADING(all, count, each, compare_workloads(*each, &key) <= 0);
+    return all + COUNT_LEADING(all, count, each, compare_workloads(*each, &key) < 0);
+}
+
 bool review_is_ongoing(const struct review *review, int64_t until_us)
 {
     if (until_us < review->known_until_us - SLACK_US || review_ends_before(review, until_us) ||

@@ -49,11 +49,13 @@ struct review {
 
     struct downtime *downtimes; /* worst first */
     struct activity *activities;
-    const struct event **problems; /* the events for the table of errors */
+    const struct event **by_workload; /* all events; see review_events_of() */
+    const struct event **problems;    /* the events for the table of errors */
     struct gap *gaps;
     const char **gap_texts; /* one for each */
     const char **caveats;   /* sentences on what the journals do not cover */
-    struct blank { /* a caveat on a time that is in none of the gaps, such as that before the oldest journal */
+    struct blank { /* a caveat on a time that is in none of the gaps, such as that before the oldest journal
+                    */
         int64_t since_us, until_us; /* 0: until now */
         const char *text;
     } *blanks;
@@ -72,6 +74,7 @@ void review_done(struct review *review);
 /* The steps of review_read that have their own files. */
 void review_sum_downtime(struct review *review);
 void review_find_range(struct review *review);
+void review_index_events(struct review *review);
 void review_find_caveats(struct review *review);
 /* Drops the operations that neosetctl ran in other clusters, with a caveat. asked.id may be 0. known: see
  * postmortem_request.cluster. */
@@ -141,6 +144,10 @@ static inline int64_t review_end_us(const struct review *review, const struct wh
                record->ended_us ? record->ended_us : audit_known_until_us(review->audit, last));
 }
 
+/* The events of a workload, or for NULL those that concern all, oldest first. Returns the first, and sets the
+ * end. */
+const struct event *const *review_events_of(const struct review *review, const char *namespace,
+                                            const char *owner, const struct event *const **ret_end);
 /* The operation that has this part, or NULL. */
 const struct whole_operation *review_find_operation(const struct review *review, struct part_ref part);
 /* The undo that took a rollout back before any other rollout of its object began, or NULL. */

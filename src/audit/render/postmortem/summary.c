@@ -66,7 +66,7 @@ static void add_line(struct sorted_rows *rows, struct line line)
         [KIND] = cell_text(line.kind)};
     /* The lead must not take a row out of its second, or the sheet would seem unsorted. */
     int64_t place_us = line.time.since_us - MIN(line.lead_us, line.time.since_us % US_PER_S);
-    sorted_rows_add(rows, (struct row_order){place_us, {"", ""}}, cells);
+    sorted_rows_add(rows, (struct row_order){place_us, .names = {"", ""}}, cells);
 }
 
 /* --- the rows of a course ------------------------------------------------------------------------------- */
@@ -339,7 +339,7 @@ void postmortem_summary(const struct review *review, struct out *out)
         add_workloads(&rows, review);
     add_gaps(&rows, review);
     struct sheet *sheet = sheet_begin(out, &look, columns, COLUMNS);
-    sorted_rows_print(&rows, sheet, 0);
+    (void)sorted_rows_print(&rows, sheet, 0, NULL); /* they are in memory */
     sheet_end(sheet);
     sorted_rows_done(&rows);
 }

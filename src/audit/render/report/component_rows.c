@@ -69,7 +69,7 @@ static void add_row(struct sorted_rows *rows, const struct incidents *incidents,
         operation.id ? audit_whole_cell(incidents->audit, operation.journal, operation.id, &id) : cell_null(),
         cell_text(incident),
         cell_text(audit_cluster_name(incidents->audit, incidents->audit->cluster))};
-    sorted_rows_add(rows, (struct row_order){down->since_us, {first->owner_uid, ""}}, cells);
+    sorted_rows_add(rows, (struct row_order){down->since_us, .names = {first->owner_uid, ""}}, cells);
 }
 
 void components_add_rows(struct sorted_rows *rows, const struct incidents *incidents,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The judged history of one filter, read on first use. A table reads it in batches of workloads. But if
- * several tables of a query need it, SQL sets audit->shared, so that it is judged only once, as a whole. */
+ * several tables of a query need a short one, SQL sets audit->shared, so that it is judged only once, as a
+ * whole. */
 #pragma once
 
 #include "audit/join/hooks.h"

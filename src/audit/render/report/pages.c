@@ -36,36 +36,52 @@ static bool take_operation(void *context, struct whole_operation *operation)
     return paging->print(paging->context, operation) && ++paging->rows != paging->page_end;
 }
 
-static int print_page(struct audit *audit, const struct audit_filter *filter, struct paging *paging,
-                      struct error **err)
+static int print_page(struct audit *audit, const struct audit_filter *filter, const struct releases *releases,
+                      struct paging *paging, struct error **err)
 {
-    struct audit_filter newest = *filter;
-    newest.limit = paging->page_end;
-    struct releases releases = {0};
-    int r = releases_read(audit, &newest, true, &releases, err);
     paging->is_skipping = paging->rows > 0;
-    if (r == 0)
-        r = operations_each_event(audit, &releases, filter, take_operation, paging, err);
-    releases_done(&releases);
+    int r = operations_each_event(audit, releases, filter, take_operation, paging, err);
     if (r == 0 && paging->is_skipping)
         return error_set(err, ERROR_FAILED,
                          "retention removed operations while they were listed: run the command again");
     return r;
 }
 
+/* Judging all of it takes a few hundredths of a second, and each page would judge most of it again. */
+static bool is_history_short(const struct audit *audit)
+{
+    enum { SHORT_ENTRIES = 10000 };
+    int64_t entries = 0;
+    for (size_t i = 0; i < audit->count; i++)
+        entries += audit->journals[i].meta->head_seq - audit->journals[i].meta->pruned_seq;
+    return entries <= SHORT_ENTRIES;
+}
+
 int pages_print(struct audit *audit, const struct audit_filter *filter, struct sheet *sheet,
                 operation_each *print, void *context, struct error **err)
 {
     struct paging paging = {.print = print, .context = context};
-    for (size_t i = 0; i < ARRAY_SIZE(page_ends); i++) {
-        paging.page_end = page_ends[i];
-        int r = print_page(audit, filter, &paging, err);
+    struct releases releases = {0};
+    bool is_short = is_history_short(audit);
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(page_ends); i++) {
+        /* The first page sets a table's widths, so a short history has that one too. */
+        paging.page_end = is_short && i > 0 ? 0 : page_ends[i];
+        if (i == 0 || !is_short) {
+            struct audit_filter newest = *filter;
+            newest.limit = is_short ? 0 : paging.page_end;
+            releases_done(&releases);
+            r = releases_read(audit, &newest, true, &releases, err);
+        }
+        if (r == 0)
+            r = print_page(audit, filter, &releases, &paging, err);
         if (r < 0 || paging.rows != paging.page_end)
-            return r;
+            break;
         sheet_release(sheet);
         r = out_flush(audit->out, err);
-        if (r < 0 || !out_is_read(audit->out))
-            return r;
+        if (!out_is_read(audit->out))
+            break;
     }
-    return 0;
+    releases_done(&releases);
+    return r;
 }

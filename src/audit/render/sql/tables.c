@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/render/sql/tables.h"
 
+#include "audit/load/batches.h"
 #include "audit/render/report/judged.h"
 #include "audit/render/report/rows.h"
 
@@ -44,9 +45,9 @@ void tables_add_schema(const struct audit *audit, struct buf *sql)
 
 int tables_open(const struct audit *audit, sqlite3 **ret, struct error **err)
 {
-    /* What exceeds the cache of 16 MiB goes to an unlinked file, so a signal leaves nothing behind. */
+    /* What exceeds the cache of 8 MiB goes to an unlinked file, so a signal leaves nothing behind. */
     CLEANUP_BUF struct buf sql = BUF_INIT(SIZE_MAX);
-    buf_add_text(&sql, "PRAGMA page_size = 16384; PRAGMA cache_size = -16384; PRAGMA journal_mode = OFF;");
+    buf_add_text(&sql, "PRAGMA page_size = 16384; PRAGMA cache_size = -8192; PRAGMA journal_mode = OFF;");
     tables_add_schema(audit, &sql);
     if (sqlite3_open_v2("", ret, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL) !=
             SQLITE_OK ||
@@ -132,7 +133,8 @@ int tables_fill(struct audit *audit, sqlite3 *db, const struct audit_filter *fil
     size_t readers = 0;
     for (size_t i = 0; i < audit_export_count; i++)
         readers += columns[i] && audit_exports[i].reads_incidents;
-    audit->shared = readers > 1 ? &history : NULL;
+    audit->shared =
+        readers > 1 && (audit_filter_has_objects(filter) || !batches_are_needed(audit)) ? &history : NULL;
     for (size_t i = 0; r == 0 && i < audit_export_count; i++)
         if (columns[i])
             r = fill_table(audit, db, &audit_exports[i], filter, columns[i], err);
