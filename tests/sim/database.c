@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "database.h"
 
+#include "judge.h"
+
 #include "base/json_make.h"
 #include "base/time_text.h"
 #include "kube/object.h"
+#include "neoset/model/rules/eviction.h"
 
 #define SETS_PATH "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets"
 #define PODS_PATH "/api/v1/namespaces/default/pods"
@@ -250,6 +253,47 @@ static void create_foreign_claim(struct world *world, int set)
     (void)world_ask(world, "POST", CLAIMS_PATH, "application/json", body);
 }
 
+/* --- evictions ------------------------------------------------------------------------------------------ */
+
+/* The API server asks every replica, and waits for all of them. */
+static enum eviction_answer ask_replicas(void *context, const char *pod, bool may_wait)
+{
+    const struct world *world = context;
+    enum eviction_answer answer = EVICTION_PASS;
+    for (const struct program *each = world->programs; each < world->programs + world->program_count;
+         each++) {
+        enum eviction_answer own =
+            each->manager ? controller_answer_eviction(each->controller, "default", pod, may_wait)
+                          : EVICTION_PASS;
+        answer = own == EVICTION_PASS ? answer : own;
+    }
+    return answer;
+}
+
+/* A controller that starts between two requests knows only of an eviction whose hook has begun. */
+static void check_delay(void *context, const char *pod, int64_t delay_us)
+{
+    struct world *world = context;
+    for (const struct program *each = world->programs; each < world->programs + world->program_count; each++)
+        if (each->manager)
+            delay_us = MIN(delay_us, world_now_us(world) - each->started_us);
+    if (delay_us > (EVICTION_DELAY_MAX_S + EVICTION_RETRY_AFTER_S + 1) * US_PER_S)
+        judge_break(world->judge, 23, "the eviction of %s has waited %lld s", pod,
+                    (long long)(delay_us / US_PER_S));
+}
+
+void database_drain(struct world *world, const char *pod)
+{
+    bool gives_up = world->drain_count++ % 3 == 2;
+    sim_drain_start(&world->drains, world->env, world->server,
+                    &(struct sim_drain_spec){.pod = pod,
+                                             .retry_us = EVICTION_RETRY_AFTER_S * US_PER_S,
+                                             .patience_us = gives_up ? 0 : 150 * US_PER_S,
+                                             .ask = ask_replicas,
+                                             .passed = check_delay,
+                                             .context = world});
+}
+
 /* --- operations ----------------------------------------------------------------------------------------- */
 
 void database_begin(struct world *world)
@@ -288,6 +332,7 @@ bool database_do(struct world *world, const struct operation *operation)
 
 void database_heal(struct world *world)
 {
+    sim_drains_free(&world->drains);
     allow_disruptions(world, 1);
     for (int i = 0; i < world->draw->count; i++) {
         const struct operation *operation = &world->draw->operations[i];

@@ -15,6 +15,8 @@ void database_add_fields(const struct world *world, cJSON *spec);
 void database_note_change(struct world *world);
 /* False: it is not an operation of a database world. */
 bool database_do(struct world *world, const struct operation *operation);
+/* Evicts the pod through the webhook. Every third client gives up after its first 429. */
+void database_drain(struct world *world, const char *pod);
 /* Hooks succeed, and the PDB allows a disruption. */
 void database_heal(struct world *world);
 

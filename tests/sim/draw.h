@@ -147,7 +147,8 @@ struct database_draw {
     bool after_replacement;
     bool primary_only, primary_is_optional, counts_primaries;
     bool hooks_inherit;
-    bool postpones; /* beforeUpdate postpones the primary, also one that the spec has no selector for */
+    bool has_webhook; /* evictions pass the eviction webhook, and are repeated after a 429 */
+    bool postpones;   /* beforeUpdate postpones the primary, also one that the spec has no selector for */
 };
 
 /* The database elects a primary, and a partition counts pods. */
@@ -173,7 +174,8 @@ enum world_kind {
     WORLDS_RESIZE,
     WORLDS_DATABASE,
     WORLDS_COUPLED,
-    WORLDS_ADMISSION
+    WORLDS_ADMISSION,
+    WORLDS_DRAINS
 };
 
 struct draw {
@@ -229,6 +231,7 @@ void draw_resize(struct draw *draw);
 char *resize_operation_tell(const struct operation *operation);
 /* Part of draw_make(): what the world of a seed of which this is true has beside its NeoSets. */
 bool draw_is_database(uint64_t seed);
+bool draw_is_drains(void); /* it is one with the eviction webhook */
 void draw_database(struct draw *draw);
 char *database_operation_tell(const struct operation *operation);
 /* Part of draw_make(): the settings and all operations of a coupled world. */

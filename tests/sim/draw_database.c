@@ -62,6 +62,21 @@ static void draw_mistakes(struct draw *draw)
     }
 }
 
+/* Every set gets what the hook of an eviction needs, and more evictions. */
+static void draw_drains(struct dice *dice, struct draw *draw)
+{
+    struct database_draw *database = &draw->database;
+    database->has_webhook = database->has_budget = database->has_hook[HOOK_BEFORE_UPDATE] = true;
+    database->after_replacement = database->has_hook[HOOK_AFTER_UPDATE];
+    for (int left = 6; left > 0; left--) {
+        struct operation operation = {.kind = DO_EVICT,
+                                      .after_us = (int64_t)dice_below(dice, 20000) * US_PER_MS};
+        operation.set = (int)dice_below(dice, (uint32_t)draw->set_count);
+        operation.a = (int)dice_below(dice, 3);
+        draw_insert(draw, (int)dice_below(dice, (uint32_t)draw->count + 1), &operation);
+    }
+}
+
 void draw_database(struct draw *draw)
 {
     struct dice dice = {.state = draw->seed * 0xA24BAED4963EE407ULL + 31};
@@ -82,6 +97,8 @@ void draw_database(struct draw *draw)
     draw_mistakes(draw);
     database->after_replacement =
         database->has_budget && database->has_hook[HOOK_AFTER_UPDATE] && !dice_one_in(&dice, 3);
+    if (draw_is_drains())
+        draw_drains(&dice, draw);
 }
 
 const char *hook_kind_name(enum hook_kind kind)

@@ -26,7 +26,12 @@ bool draw_is_resize(uint64_t seed)
 bool draw_is_database(uint64_t seed)
 {
     (void)seed;
-    return only == WORLDS_DATABASE;
+    return only == WORLDS_DATABASE || only == WORLDS_DRAINS;
+}
+
+bool draw_is_drains(void)
+{
+    return only == WORLDS_DRAINS;
 }
 
 bool draw_is_admission(void)

@@ -164,6 +164,11 @@ static const char *variable_of(const cJSON *pod, const char *name)
     return NULL;
 }
 
+static bool is_for_eviction(const cJSON *pod)
+{
+    return str_equal(variable_of(pod, "NEOSET_CAUSE"), "eviction");
+}
+
 static struct seen_hook *find_hook(struct judge *judge, const cJSON *pod, struct seen_set **ret_set,
                                    struct seen_pod **ret_pod)
 {
@@ -171,6 +176,8 @@ static struct seen_hook *find_hook(struct judge *judge, const cJSON *pod, struct
     int ordinal = name ? judge_ordinal_of(judge, name, ret_set) : -1;
     for (enum hook_kind i = 0; ordinal >= 0 && i < HOOK_KIND_COUNT; i++) {
         *ret_pod = &(*ret_set)->pods[ordinal];
+        if (is_for_eviction(pod))
+            return &(*ret_pod)->member.eviction_hook;
         if (str_equal(variable_of(pod, "NEOSET_HOOK"), hook_kind_name(i)))
             return &(*ret_pod)->member.hooks[i];
     }
@@ -191,6 +198,22 @@ static bool may_be_void(const struct judge *judge, const struct seen_set *set, c
     return false;
 }
 
+/* No other beforeUpdate of the set runs beside that of an eviction. */
+static void check_runs_alone(struct judge *judge, const cJSON *hook)
+{
+    const struct kind *kind = kind_find(sim_server_kubesim(judge->world->server), "", "pods");
+    for (size_t i = 0; i < kind->object_count; i++) {
+        const cJSON *other = object_tree(kind->objects[i]);
+        bool is_rival = str_equal(variable_of(other, "NEOSET_HOOK"), "beforeUpdate") &&
+                        json_equal(json_path(other, "metadata", "ownerReferences", NULL),
+                                   json_path(hook, "metadata", "ownerReferences", NULL));
+        bool runs = json_path(first_of(other, "status", "containerStatuses"), "state", "running", NULL);
+        if (is_rival && runs && (is_for_eviction(hook) || is_for_eviction(other)))
+            judge_break(judge, 23, "the hook pod %s is created while %s runs", meta_str(hook, "name"),
+                        meta_str(other, "name"));
+    }
+}
+
 static void begin_hook(struct judge *judge, const struct seen_set *set, struct seen_hook *hook,
                        const struct kubesim_change *change, const struct seen_key *key)
 {
@@ -206,10 +229,15 @@ static void begin_hook(struct judge *judge, const struct seen_set *set, struct s
         /* A postponed pod gets its hook again, but no second postponement. */
         bool has_its_turn =
             hook->has_postponed && str_equal(variable_of(change->after, "NEOSET_MAY_POSTPONE"), "false");
-        if (!has_its_turn && !may_be_void(judge, set, hook))
+        /* An eviction that is called off after 30 s may be requested again. */
+        bool is_new_eviction =
+            is_for_eviction(change->after) && key->decided_us - hook->decided_us > 29 * US_PER_S;
+        if (!has_its_turn && !is_new_eviction && !may_be_void(judge, set, hook))
             judge_break(judge, 3, "%s of %s runs again as %s, and nothing has changed since %s", what, whose,
                         change->name, hook->name);
     }
+    if (!is_late && str_equal(what, "beforeUpdate") && !judge->rewound_us)
+        check_runs_alone(judge, change->after);
     *hook = (struct seen_hook){.attempt = attempt,
                                .epoch = set->epoch,
                                .decided_us = key->decided_us,
@@ -303,6 +331,7 @@ static bool must_catch_up(const struct judge *judge, const struct seen_pod *pod,
     const struct seen_member *member = &pod->member;
     int64_t owed_us =
         MAX(MAX(member->unsettled_us, member->restarted_us), member->hooks[HOOK_BEFORE_UPDATE].decided_us);
+    owed_us = MAX(owed_us, member->eviction_hook.decided_us);
     return database_of(judge)->after_replacement && owed_us > 0 &&
            (member->caught_up_us < MAX(owed_us, judge->rewound_us) ||
             member->hooks[HOOK_AFTER_UPDATE].ended_us > since_us);

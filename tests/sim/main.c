@@ -371,6 +371,7 @@ static const char help[] =
     "  --runs N         run N seeds; --minutes M: run for M minutes; --jobs J: J seeds at once (1)\n"
     "  --go-on          continue after a failure; print one line for each\n"
     "  --worlds KIND    all, neoset, database (NeoSets with a primary, hooks or a PDB),\n"
+    "                   drains (those with the eviction webhook),\n"
     "                   coupled (members that depend on each other), resize (of volumes)\n"
     "                   or admission (slow admission and failovers)\n"
     "  --invariant N    check only this invariant\n"
@@ -384,7 +385,8 @@ static bool take_worlds(const char *word)
 {
     static const char *const words[] = {[WORLDS_ALL] = "all",         [WORLDS_NEOSET] = "neoset",
                                         [WORLDS_RESIZE] = "resize",   [WORLDS_DATABASE] = "database",
-                                        [WORLDS_COUPLED] = "coupled", [WORLDS_ADMISSION] = "admission"};
+                                        [WORLDS_COUPLED] = "coupled", [WORLDS_ADMISSION] = "admission",
+                                        [WORLDS_DRAINS] = "drains"};
     for (size_t i = 0; i < ARRAY_SIZE(words); i++)
         if (strcmp(words[i], word) == 0) {
             draw_only((enum world_kind)i);

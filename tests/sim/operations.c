@@ -425,6 +425,10 @@ static void delete_pod(struct world *world, int set, int nth, bool force)
 static void evict(struct world *world, int set, int nth)
 {
     CLEANUP_FREE char *path = pod_path(world, set, nth);
+    if (world->draw->database.has_webhook) {
+        database_drain(world, strrchr(path, '/') + 1);
+        return;
+    }
     CLEANUP_FREE char *where = xasprintf("%s/eviction", path);
     CLEANUP_FREE char *text =
         xasprintf("{\"apiVersion\":\"policy/v1\",\"kind\":\"Eviction\",\"metadata\":{\"name\":\"%s-%d\"}}",

@@ -145,8 +145,8 @@ void program_start(struct program *program)
         .ended = program_ended,
         .context = program,
     });
-    neoset_controller_add(program->manager,
-                          abandoned_add(program->manager, world->resize ? 120 * US_PER_S : 0));
+    program->controller = neoset_controller_add(
+        program->manager, abandoned_add(program->manager, world->resize ? 120 * US_PER_S : 0));
     manager_start(program->manager);
 }
 

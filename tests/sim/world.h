@@ -8,7 +8,7 @@
 #include "draw.h"
 #include "report.h"
 
-#include "../lib/sim_server.h"
+#include "../lib/sim_drain.h"
 
 #include "journal/journal.h"
 
@@ -29,6 +29,7 @@ struct program {
     struct kube_client *client;
     struct journal *journal;
     struct manager *manager;
+    struct controller *controller;
     struct command *command;   /* instead */
     struct command_wish *wish; /* of the person's last one; NULL: it is a controller's */
     int user;                  /* the person */
@@ -56,8 +57,10 @@ struct world {
     int64_t disk_us;
     int64_t clock_off_us;
     uint64_t call_count;
+    int drain_count;
     struct resize *resize;      /* of a world of a StatefulSet */
     struct env_timer *election; /* of a database world */
+    struct sim_drain *drains;   /* likewise */
     struct coupled *coupled;    /* of a coupled world */
     bool hook_is_removed[HOOK_KIND_COUNT];
     bool calm; /* nothing is done to it any more */

@@ -7,6 +7,8 @@
  *
  *   run MILLISECONDS     that much time passes; the answer is the clock, in milliseconds since the start
  *   start | kill | stop  the controller; stop answers "stopped" or "killed"
+ *   drain POD RETRY PATIENCE   a client evicts the pod through the webhook (sim_drain.h); both are seconds
+ *   fail-open            its requests also come while no controller leads, and then pass
  *   die-at EDGE          the controller dies at this edge of each of its writes from now on (see below)
  *   plant BUG            it has a bug from now on (tests/sim/plants.c)
  *   port                 the answer is the port for the scenario's own requests (requests.h)
@@ -21,6 +23,7 @@
  * Usage: story-sim FOLDER [FAULTS]: kubeconfig, audit.log, journal.db and controller.log are put there. */
 #include "agreement.h"
 #include "requests.h"
+#include "sim_drain.h"
 #include "sim_server.h"
 
 #include "base/time_text.h"
@@ -48,11 +51,14 @@ struct story {
     char *journal_path;
     int64_t began_us;
     struct buf line;
+    struct sim_drain *drains;
+    bool fails_open;
     /* The controller: */
     struct env *process; /* NULL: it does not run */
     struct kube_client *client;
     struct journal *journal;
     struct manager *manager;
+    struct controller *controller;
     bool stopped;
     bool ended;
     /* Its deaths: */
@@ -131,7 +137,7 @@ static void start_controller(struct story *story)
                                                             .report = write_log,
                                                             .ended = note_ended,
                                                             .context = story});
-    neoset_controller_add(story->manager, abandoned_add(story->manager, 0));
+    story->controller = neoset_controller_add(story->manager, abandoned_add(story->manager, 0));
     manager_start(story->manager);
 }
 
@@ -283,6 +289,27 @@ static void run_for(struct story *story, double duration_ms)
     printf("%lld\n", (long long)((env_boot_us(story->env) - story->began_us) / US_PER_MS));
 }
 
+/* Without fail-open, the controller's deaths fall between the client's requests. So the crash matrix sees the
+ * hook resume, and not only the eviction pass. */
+static enum eviction_answer ask_webhook(void *context, const char *pod, bool may_wait)
+{
+    const struct story *story = context;
+    const char *why = NULL;
+    if (story->process && manager_may_reconcile(story->manager) && manager_is_ready(story->manager, &why))
+        return controller_answer_eviction(story->controller, "default", pod, may_wait);
+    return story->fails_open ? EVICTION_PASS : EVICTION_WAIT;
+}
+
+static void start_drain(struct story *story, const char *arguments)
+{
+    CLEANUP_FREE char *pod = xstrndup(arguments, strcspn(arguments, " "));
+    char *rest = NULL;
+    struct sim_drain_spec spec = {.pod = pod, .ask = ask_webhook, .context = story};
+    spec.retry_us = strtol(arguments + strlen(pod), &rest, 10) * US_PER_S;
+    spec.patience_us = strtol(rest, NULL, 10) * US_PER_S;
+    sim_drain_start(&story->drains, story->env, story->server, &spec);
+}
+
 static void do_command(struct story *story, const char *command)
 {
     if (str_starts_with(command, "run "))
@@ -291,6 +318,10 @@ static void do_command(struct story *story, const char *command)
         start_what_is_due(story), puts("started");
     else if (str_equal(command, "kill"))
         story->is_due = false, end_controller(story, NULL), puts("killed");
+    else if (str_starts_with(command, "drain "))
+        start_drain(story, command + strlen("drain ")), puts("draining");
+    else if (str_equal(command, "fail-open"))
+        story->fails_open = true, puts("it does");
     else if (str_starts_with(command, "die-at "))
         puts(die_at(story, command + strlen("die-at ")) ? "it will" : "this build has no such crash point");
     else if (str_starts_with(command, "plant "))
@@ -433,6 +464,7 @@ int main(int argc, char **argv)
     uv_run(&story.loop, UV_RUN_DEFAULT);
 
     end_controller(&story, NULL);
+    sim_drains_free(&story.drains);
     requests_stop(STEAL(story.requests));
     http_front_stop(STEAL(story.front));
     uv_close((uv_handle_t *)&story.commands, NULL);

@@ -7,6 +7,7 @@
 #include "cli/hint.h"
 #include "cli/short.h"
 #include "ctl/status/report.h"
+#include "neoset/client/view_database.h"
 #include "neoset/model/rules/order.h"
 
 #include <inttypes.h>
@@ -528,6 +529,9 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
         ctl_add_field(text, look, "replicas", budget);
     if (primaries)
         ctl_add_field(text, look, "primary", primaries);
+    CLEANUP_FREE char *evictions = set_view_evictions(set);
+    if (evictions)
+        ctl_add_field(text, look, "drains", evictions);
     if (set->overlap)
         ctl_add_field(text, look, "warning", set->overlap);
     if (set->is_paused)

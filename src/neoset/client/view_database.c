@@ -3,6 +3,7 @@
 
 #include "kube/container_status.h"
 #include "kube/object.h"
+#include "neoset/model/rules/eviction.h"
 #include "neoset/model/rules/lost_node.h"
 #include "neoset/model/rules/turn.h"
 
@@ -143,10 +144,12 @@ static char *phrase_of_hook(const struct hook_run *run, const cJSON *hook_pod)
 {
     const char *kind = hook_kind_text(run->kind), *failure = run->failure ? run->failure : "no reason given";
     int failures = hook_run_failures(run);
+    const char *waiting = run->is_eviction      ? "; its eviction waits for it"
+                          : run->is_replacement ? "; drains wait for it"
+                                                : "";
     if (failures == 0)
         return xasprintf("%s hook %s in pod %s%s", kind,
-                         has_started(hook_pod) ? "is running" : "has not started yet", run->pod,
-                         run->is_replacement ? "; drains wait for it" : "");
+                         has_started(hook_pod) ? "is running" : "has not started yet", run->pod, waiting);
     return xasprintf("%s hook failed (attempt %d): %s%s", kind, failures, failure,
                      has_started(hook_pod) ? "; it is running again" : "");
 }
@@ -315,6 +318,32 @@ char *set_view_primaries(const struct set_view *set)
     if (text.length == 0)
         buf_add_text(&text, "none");
     return buf_take(&text);
+}
+
+static char *describe_evictions(const struct cached_set *set, const char *webhook)
+{
+    const char *needs = eviction_hook_needs(set);
+    if (!webhook)
+        return xasprintf(
+            "an eviction runs no hook: it needs %s%s%s in evictionHooks.namespaces of neoset's chart",
+            needs ?: "", needs ? ", and " : "", set->namespace);
+    if (needs)
+        return xasprintf("an eviction runs no hook: it needs %s", needs);
+    if (str_equal(webhook, EVICTION_WEBHOOK_UNREACHABLE))
+        return xstrdup("an eviction runs no hook: the API server does not reach the eviction webhook");
+    return xasprintf("an eviction%s runs beforeUpdate first", set->primary_only ? " of the primary" : "");
+}
+
+char *set_view_evictions(const struct set_view *set)
+{
+    if (!json_path(set->object, "spec", "hooks", "beforeUpdate", NULL))
+        return NULL;
+    struct intern *pool = intern_make();
+    struct cached_set *cached = cached_set_make(pool, set->object);
+    char *text = cached ? describe_evictions(cached, json_str(set->status, "evictionWebhook")) : NULL;
+    cached_set_free(cached);
+    intern_free(pool);
+    return text;
 }
 
 char *set_view_next_of_roles(const struct set_view *set)

@@ -16,6 +16,8 @@ void pod_views_add_database(const struct set_view *set, const cJSON *objects, in
                             struct pod_views *pods);
 /* The command that helps while set->database_wait is set. */
 char *set_view_next_of_database(const struct set_view *set, const struct pod_views *pods);
+/* Whether an eviction runs beforeUpdate, and otherwise what is lacking. NULL if there is no such hook. */
+char *set_view_evictions(const struct set_view *set);
 /* The command that shows why no pod is the primary, or every pod. */
 char *set_view_next_of_roles(const struct set_view *set);
 

@@ -32,6 +32,16 @@ pdb() { # NAME MIN-AVAILABLE SET...
     create pdb "$(gojq -nc --arg name "$1" --argjson count "$2" '{metadata: {$name}, spec: {minAvailable: $count,
         selector: {matchExpressions: [{key: "app", operator: "In", values: $ARGS.positional}]}}}' --args "${@:3}")"
 }
+# switching_database NAME [FIELD...]: three settled pods with all that an eviction's hook needs. The first is the primary.
+switching_database() {
+    pdb "$1" 2 "$1"
+    neoset "$1" "$(primary)" "podDisruptionBudget=$1" "$(short_hook beforeUpdate switchover)" "$(short_hook afterUpdate 'done')" \
+        hooks.afterUpdate.afterReplacement=true "${@:2}"
+    wait_until settled "$1"
+    promote "$1-0"
+    wait_until allows "$1" 1
+    wait_until status_is "$1" 'primaryPods[0]' "$1-0"
+}
 evict() { api POST "$(path_of pod "$1" eviction)" "{\"apiVersion\":\"policy/v1\",\"kind\":\"Eviction\",\"metadata\":{\"name\":\"$1\"}}"; }
 
 # --- questions ---------------------------------------------------------------------------------------------------
@@ -55,6 +65,7 @@ hook_pods_are() { is "$1" "$(hook_pods | wc -w)"; } # how many
 hooks_are() { # NAME HOOK:ORDINAL:STATE...: the entries of status.hooks that are not just Due
     is "${*:2}" "$(get neoset "$1" '[.status.hooks[]? | select(.state != "Due") | "\(.hook):\(.ordinal):\(.state)"] | join(" ")')"
 }
+is_at_rest() { status_is "$1" hooks null && status_is "$1" availableReplicas 3 && reserved_are "$1" && allows "$1" 1; }
 reserved_are() { is "${*:2}" "$(get pdb "$1" '.status.disruptedPods // {} | keys | join(" ")')"; } # PDB POD...
 allows() { object_is pdb "$1" .status.disruptionsAllowed "$2"; }
 eviction_is_refused() { matches 'disruption budget' "$(evict "$1" 2>&1)"; }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Stories in virtual time: controller, kubesim and kubelet are one process (sim.c), the world of the simulation. Time passes
 # only in pause_for, so that a story of minutes takes a second.
-SERVER_HAS="faults behaviours claims storage-by-hand audit"
+SERVER_HAS="faults behaviours claims storage-by-hand audit webhook"
 [ -n "${CRASH_AT:-}" ] || SERVER_HAS+=" one-life" # of the controller: what it remembers while it lives
 
 # With CRASH_AT the controller dies at that edge of each of its writes: a build with crash points.
@@ -73,6 +73,9 @@ pause_for() { # seconds, with a fraction
 come_to_rest() { [ -z "${CRASH_AT:-}" ] || pause_for 60; }
 # Events go with the controller that dies before it wrote them; why it did something is in the journal.
 lost_events() { [ -z "${CRASH_AT:-}" ] || "$build/neoset-audit" export -o jsonl --journal "$journal" | gojq -r '.reason // empty'; }
+# drain POD [RETRY [PATIENCE]]: a client evicts it through the webhook, and repeats its request RETRY seconds after a 429.
+drain() { tell_sim "drain $1 ${2:-2} ${3:-600}"; }
+fail_open() { tell_sim fail-open; } # requests also come while no controller leads
 start_controller() { tell_sim start; }
 kill_controller() { tell_sim kill; }
 stop_controller() {

@@ -95,7 +95,8 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
     if (plan_removal_began(plan, slot))
         return plan_stored_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN)->state == HOOK_RUNNING;
     const struct hook_run *before = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
-    bool is_being_prepared = before && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED);
+    bool is_being_prepared =
+        hook_run_is_for_update(before) && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED);
     if (is_being_prepared && !slot->updated)
         return !plan->spec->pause && !plan_before_update_is_stuck(plan, slot);
     if (plan_is_between_updates(plan, slot) && plan->failure == FAILURE_NONE &&

@@ -88,6 +88,8 @@ const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char 
 const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod);
 /* The hook pod is ours, and neither runs the current attempt nor is kept for its logs. */
 bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod *pod);
+/* Until when an unwanted pod stays for its log, on the wall clock; or 0. */
+int64_t plan_failure_kept_until_us(const struct plan *plan, const struct cached_pod *pod);
 /* An unwanted hook pod that may still run, or NULL. No other one is created meanwhile. */
 const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan);
 /* Why the pod does not start, such as "cannot be scheduled"; or NULL. */
@@ -106,8 +108,12 @@ bool plan_rollback_passes(const struct plan *plan, const struct slot *slot);
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Also true if the clock was set back past the start of that state. */
 bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
-/* The kind of operation that the hook's steps belong to; static. */
-const char *hook_operation(const struct hook_run *run);
+/* The stored beforeUpdate of this ordinal if it is for an eviction, otherwise NULL. */
+const struct hook_run *plan_eviction_hook(const struct plan *plan, const struct slot *slot);
+/* The pod whose eviction the hook runs for is neither terminating nor replaced. */
+bool plan_evicted_pod_is_there(const struct plan *plan, const struct hook_run *run);
+/* When the eviction was first requested, on the wall clock. */
+int64_t plan_eviction_requested_us(const struct plan *plan, const struct neoset_eviction *eviction);
 /* "the afterUpdate hook for db-1". */
 char *hook_title(const struct plan *plan, const struct hook_run *run);
 
