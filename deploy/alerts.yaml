@@ -27,6 +27,13 @@ groups:
         annotations:
           summary: Controller {{ $labels.instance }} and another one manage the same objects under different Leases.
           runbook: Stop the other controller; the log names its Lease and holder.
+      - alert: NeoSetEvictionWebhookUnreachable
+        expr: neoset_eviction_webhook_reachable == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The API server does not reach the eviction webhook of controller {{ $labels.instance }}, so drains do not switch over.
+          runbook: Read the controller's log. Check the certificate, and that firewalls and NetworkPolicies admit the API server to port 10250.
       - alert: NeoSetReplicaDown
         expr: up{job="neoset-metrics"} == 0
         for: 10m

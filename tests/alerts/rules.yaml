@@ -30,6 +30,18 @@ tests:
               runbook: Stop the other controller; the log names its Lease and holder.
   - interval: 1m
     input_series:
+      - {series: 'neoset_eviction_webhook_reachable{instance="a"}', values: 1x29 0x40}
+    alert_rule_test:
+      - {alertname: NeoSetEvictionWebhookUnreachable, eval_time: 39m, exp_alerts: []}
+      - alertname: NeoSetEvictionWebhookUnreachable
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The API server does not reach the eviction webhook of controller a, so drains do not switch over.
+              runbook: Read the controller's log. Check the certificate, and that firewalls and NetworkPolicies admit the API server to port 10250.
+  - interval: 1m
+    input_series:
       - {series: 'up{instance="a",job="neoset-metrics"}', values: 1x29 0x40}
     alert_rule_test:
       - {alertname: NeoSetReplicaDown, eval_time: 39m, exp_alerts: []}
