@@ -21,12 +21,14 @@ struct reading {
 /* Which hook of a NeoSet an entry is about. */
 struct title {
     const char *hook, *pod;
+    bool is_for_eviction;
 };
 
 /* False unless the item of HISTORY_HOOKS is of a NeoSet. It may be NULL. */
 static bool read_title(const cJSON *facts, struct title *ret)
 {
-    *ret = (struct title){json_str(facts, HISTORY_HOOK), json_str(facts, HISTORY_POD)};
+    *ret = (struct title){json_str(facts, HISTORY_HOOK), json_str(facts, HISTORY_POD),
+                          facts_hook_is_for_eviction(facts)};
     return ret->hook && ret->pod;
 }
 
@@ -114,9 +116,10 @@ static struct hook_attempt *find_or_begin(const struct reading *reading, const s
                                           const struct title *title)
 {
     struct hook_attempt *attempt = find(reading, title, activity->end_us);
-    if (attempt && str_equal(attempt->runner, activity->begin->name))
-        return attempt;
-    return begin(reading, activity, title->hook, title->pod);
+    if (!attempt || !str_equal(attempt->runner, activity->begin->name))
+        attempt = begin(reading, activity, title->hook, title->pod);
+    attempt->is_for_eviction |= title->is_for_eviction;
+    return attempt;
 }
 
 /* run-hook has one attempt, and the result is that of its operation. */
@@ -208,6 +211,8 @@ static void take_result(const struct reading *reading, const struct activity *wr
         attempt->runner = NULL;
     }
     finish_by(reading, attempt, write, facts);
+    attempt->is_for_eviction |= title.is_for_eviction;
+    attempt->waited_us = json_int64_or(facts, HISTORY_WAITED_US, 0);
     if (attempt->result == ATTEMPT_FAILED)
         attempt->number = (int)json_int64_or(facts, HISTORY_ATTEMPT, NOT_KNOWN);
 }
@@ -334,8 +339,8 @@ bool hook_moved_primary(const struct hook_attempt *attempt, const struct label_m
     if (attempt->ended_us >= change->at_us)
         return is_switchover || attempt->is_manual;
     /* Once a rollout has updated the pod, its changes of role no longer count towards the rollout. */
-    bool is_awaited =
-        attempt->is_manual || !str_equal(attempt->hook, "beforeUpdate") || change->is_in_rollout;
+    bool is_awaited = attempt->is_manual || attempt->is_for_eviction ||
+                      !str_equal(attempt->hook, "beforeUpdate") || change->is_in_rollout;
     return is_switchover && is_awaited && attempt->result == ATTEMPT_SUCCEEDED;
 }
 

@@ -29,7 +29,8 @@ struct hook_attempt {
     const char *failure, *cause; /* the whole message, and its part after the name of the hook; or NULL */
     int number, exit_code;
     enum attempt_result result;
-    bool is_manual;
+    bool is_manual, is_for_eviction;
+    int64_t waited_us; /* how long that eviction had waited by the result, or 0 */
     int64_t begun_us;
     int64_t ended_us; /* without a result: the last time at which it is known to have run */
     enum bound bound;

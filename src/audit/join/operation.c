@@ -29,6 +29,7 @@ int64_t operation_edit_us(const struct whole_operation *operation)
 
 void operation_done(struct whole_operation *operation)
 {
+    free(operation->evictions);
     free(operation->parts);
     free(operation->takeovers_us);
     free(operation->actors);

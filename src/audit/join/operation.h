@@ -28,6 +28,13 @@ struct rollout_hold {
     int64_t since_us, until_us; /* INT64_MAX: it still waits */
 };
 
+/* An eviction that was kept waiting for its pod's beforeUpdate hook. */
+struct eviction {
+    const char *pod;
+    int64_t waited_us;                /* until the hook's result, or NOT_KNOWN */
+    const char *hook_result, *result; /* as in journal/history.h; NULL if there is none yet */
+};
+
 /* What became of a rollout; see judge/verdicts.h. */
 struct release_verdict {
     const char *incident; /* the reason of the incident that began with it or soon after, or NULL */
@@ -50,6 +57,8 @@ struct whole_operation {
     struct faults faults;
     struct observed_operation observed;
     struct rollout_hold hold;
+    struct eviction *evictions; /* only of a repair; oldest first */
+    size_t eviction_count;
     bool has_hooks;
     bool is_edit;      /* pause, resume, partition, undo, delete or edit */
     bool is_unplanned; /* not an operation: see unplanned.h */
@@ -79,8 +88,8 @@ struct whole_operation {
     /* From operation_judge(). */
     const char *new_image; /* of a creation, if the deleted workload before it had another */
     bool is_troubled;
-    bool is_retry;      /* that revision had never worked, so this is no rollback */
-    bool is_first_half; /* an undo before its rollout, or an orphan delete before its recreation */
+    bool is_retry;         /* that revision had never worked, so this is no rollback */
+    bool is_first_half;    /* an undo before its rollout, or an orphan delete before its recreation */
     bool is_transfer_part; /* another operation stands for its adoption or resize; see judge/transfers.h */
     struct release_verdict verdict;
     const char *reason; /* the distinct troubles, or else `failure` */

@@ -22,6 +22,19 @@ cJSON *facts_of_hooks(const struct journal_entry *entry)
     return hooks;
 }
 
+bool facts_hook_is_for_eviction(const cJSON *hook)
+{
+    return str_equal(json_str(hook, HISTORY_CAUSE_OF_HOOK), HISTORY_EVICTION);
+}
+
+cJSON *facts_of_eviction(const struct journal_entry *intent)
+{
+    bool may_have_it = intent->detail && strstr(intent->detail, "\"" HISTORY_EVICTION "\":");
+    CLEANUP_JSON cJSON *detail = may_have_it ? record_detail(intent) : NULL;
+    const cJSON *eviction = json_get(detail, HISTORY_EVICTION);
+    return json_str(eviction, HISTORY_POD) ? json_copy(eviction) : NULL;
+}
+
 /* The step's fingerprint is the hook's annotation RELEASE_HOOK_RUN_ANNOTATION, whose form never changes. */
 int facts_chart_attempt(const struct journal_entry *intent)
 {

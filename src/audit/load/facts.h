@@ -9,6 +9,10 @@
 /* The hooks that the entry starts, awaits or ends, as an array of the items of HISTORY_HOOKS. A failure
  * always has a message. NULL if there are none. The caller frees it. */
 cJSON *facts_of_hooks(const struct journal_entry *entry);
+/* Of such an item. */
+bool facts_hook_is_for_eviction(const cJSON *hook);
+/* HISTORY_EVICTION of the step that ends one, or NULL. The caller frees it. */
+cJSON *facts_of_eviction(const struct journal_entry *intent);
 /* The number of the run of a chart's hooks that this create belongs to, or NOT_KNOWN. */
 int facts_chart_attempt(const struct journal_entry *intent);
 

@@ -128,9 +128,25 @@ static bool follows_update_in_place(const struct events *events, struct part_ref
     return false;
 }
 
+/* An eviction that took place has the outage of its pod. */
+static void add_called_off(struct events *events, const struct whole_operation *operation,
+                           const struct activity *step)
+{
+    CLEANUP_JSON cJSON *eviction = facts_of_eviction(step->begin);
+    if (!str_equal(json_str(eviction, HISTORY_RESULT), HISTORY_RESULT_CALLED_OFF))
+        return;
+    struct event event = event_of_entry(operation, EVENT_MILESTONE, step->begin);
+    event.kind = "Pod";
+    event.name = json_str(eviction, HISTORY_POD);
+    event.is_of_eviction = true;
+    events_add(events, event, "The eviction of %s was called off, because nobody asked for it again",
+               event.name);
+}
+
 static void add_effect(struct events *events, const struct whole_operation *operation,
                        const struct activity *step)
 {
+    add_called_off(events, operation, step);
     const struct journal_operation_record *record = &operation->record;
     const struct rule *rule = find_rule(step->begin);
     /* A run of hooks is reported by its attempts, so its writes get no events of their own. The deletion of a

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 audit=$(realpath "${NEOSET_BUILD:-build/gcc}/neoset-audit")
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl; do gzip -d <"tests/golden/days/$day.db.gz" >"$scratch/$day.db"; done
+for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl eviction eviction-called-off; do gzip -d <"tests/golden/days/$day.db.gz" >"$scratch/$day.db"; done
 cp tests/golden/journal-0.13/*.db "$scratch"
 cd "$scratch" || exit 1
 export XDG_STATE_HOME=$scratch/state
@@ -76,6 +76,17 @@ list() { "$audit" list --journal transfers.db "$@" 2>/dev/null; }
 is_like "and in list" "*adopt --undo: NeoSet db -> StatefulSet db*adopt: StatefulSet db -> NeoSet db*resize: 1Gi -> 2Gi*" "$(list -o short)"
 is "in a pipe, with a limit, and whole as data" "ID 68 28 24 4, ID 68 28 24, 8" \
     "$(list | cut -d ' ' -f 1 | xargs), $(list --limit 3 | cut -d ' ' -f 1 | xargs), $(list -o jsonl | wc -l)"
+
+events() { ask "SELECT what_happened FROM sheet WHERE kind = 'event' AND what_happened LIKE '%eviction%'"; }
+write -A --journal eviction.db
+is "an eviction has its hook, its wait and its switchover" "The primary moved from db-0 to db-1, with 0ms without a primary. \
+The beforeUpdate hook for the eviction of db-0 was running
+The beforeUpdate hook for the eviction of db-0 succeeded after 1.5s. The eviction had waited for 1.6s" "$(events)"
+is_like "also in show" "*db-0: waited 1.6s for its beforeUpdate hook, which succeeded; evicted*Primary*db-0 -> db-1*" \
+    "$("$audit" show 37 --journal eviction.db 2>/dev/null)"
+write -A --journal eviction-called-off.db
+is_like "one that was called off" "*db-1 failed after*had waited for 10.0s*The eviction of db-1 was called off*" "$(events)"
+is_like "also in list" "*eviction of db-1, called off (HookFailed)*" "$("$audit" list -o short --journal eviction-called-off.db 2>/dev/null)"
 
 change() { # JOURNAL SQL
     sqlite3 "$1" "$(sqlite3 "$1" "SELECT 'DROP TRIGGER ' || name || ';' FROM sqlite_schema WHERE type = 'trigger'") $2"

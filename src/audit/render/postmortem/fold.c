@@ -26,6 +26,8 @@ static bool is_routine(const struct event *event)
         return false;
     bool is_by_user = (event->actor && !str_equal(event->actor, ACTOR_CONTROLLER)) ||
                       (event->operation.journal && event->operation.journal->is_neosetctl);
+    if (event->is_of_eviction)
+        return false;
     if (is_by_user || event->ends_in_place) /* only its row says why the rollout went on with new pods */
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(tallies); i++)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What `show` and `timeline` share: the parts of one operation, and its summary as text. */
+#include "audit/join/outages.h"
 #include "audit/judge/operations.h"
 #include "audit/render/report/operation_part.h"
 #include "audit/tell/wording.h"
@@ -31,6 +32,26 @@ static void share_axis(struct stories *stories)
         story->begin_us = stories->items[0].begin_us;
         story->end_us = MAX(stories->items[stories->count - 1].end_us, story->begin_us);
     }
+}
+
+/* The controller notes a change of primary only in a rollout. That by an eviction's hook is part of its
+ * repair. */
+static int add_switchovers(struct audit *audit, const struct audit_filter *during,
+                           struct whole_operation *repair, struct error **err)
+{
+    struct notes notes;
+    int r = notes_read_failovers_outside_rollouts(audit, during, &notes, err);
+    for (const struct failover *each = notes.failovers; each < notes.failovers + notes.failover_count;
+         each++) {
+        bool is_evicted = false;
+        for (size_t i = 0; i < repair->eviction_count; i++)
+            is_evicted |= str_equal(repair->evictions[i].pod, each->from);
+        if (is_evicted && each->down_us >= during->since_us)
+            APPEND(repair->notes.failovers, repair->notes.failover_count, *each);
+    }
+    arena_merge(&repair->notes.arena, &notes.arena);
+    notes_done(&notes);
+    return r;
 }
 
 /* An unplanned event has no steps, so its story is only its time. Edits during an operation, such as a pause,
@@ -69,8 +90,10 @@ int stories_read(struct audit *audit, const struct releases *releases, struct pa
                                   .name = record->name,
                                   .since_us = record->begun_us,
                                   .until_us = ended_us ? ended_us + SAME_RECONCILE_US : 0};
-    return operation->is_edit || operation->observed.is_found
-               ? 0
+    if (operation->eviction_count > 0)
+        r = add_switchovers(audit, &during, &ret->operation, err);
+    return r < 0 || operation->is_edit || operation->observed.is_found
+               ? r
                : operations_each_judged(audit, releases, &during, false, keep_edit, ret, err);
 }
 
@@ -91,6 +114,20 @@ void story_add_field(struct buf *out, const char *name, const char *format, ...)
     buf_addf(out, "  %-9s ", name);
     escape_plain(out, *text ? text : "-");
     buf_add_char(out, '\n');
+}
+
+static void add_eviction(struct buf *out, const struct eviction *eviction)
+{
+    if (!eviction->hook_result) {
+        story_add_field(out, "eviction", "%s: its beforeUpdate hook has no result", eviction->pod);
+        return;
+    }
+    const char *end = !eviction->result                                     ? ""
+                      : str_equal(eviction->result, HISTORY_RESULT_EVICTED) ? "; evicted"
+                                                                            : "; called off";
+    story_add_field(out, "eviction", "%s: waited %s for its beforeUpdate hook, which %s%s", eviction->pod,
+                    phrase_duration(MAX(eviction->waited_us, 0), BOUND_EXACT).text, eviction->hook_result,
+                    end);
 }
 
 void stories_add_summary(const struct stories *stories)
@@ -119,6 +156,8 @@ void stories_add_summary(const struct stories *stories)
                         operation->server ? operation->server : "an unknown address");
     if (operation->changes)
         story_add_field(out, "changes", "%s", operation->changes);
+    for (size_t i = 0; i < operation->eviction_count; i++)
+        add_eviction(out, &operation->evictions[i]);
     if (operation_is_waiting(operation))
         story_add_field(out, "waiting", "%s holds it back", operation->hold.by);
     if (verdict_text(&operation->verdict))
