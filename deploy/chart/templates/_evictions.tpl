@@ -40,7 +40,7 @@
 {{- define "neoset.evictionSecretData" }}
   {{- $values := include "neoset.evictionHooks" . | fromJson }}
   {{- $live := (lookup "v1" "Secret" .Release.Namespace "neoset-evictions").data | default dict }}
-  {{- $data := dict "token" ($values.token | default "" | b64enc | default $live.token | default (randAlphaNum 32 | b64enc)) }}
+  {{- $data := dict "token" ($values.token | default "" | b64enc | default $live.token | default (randAlphaNum 40 | lower | b64enc)) }}
   {{- if $values.tlsSecret }}
   {{- else if and (get $live "ca.crt") (get $live "tls.crt") (get $live "tls.key") }}
     {{- $data = merge $data (pick $live "ca.crt" "tls.crt" "tls.key") }}
