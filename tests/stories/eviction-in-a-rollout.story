@@ -2,21 +2,22 @@
 needs behaviours webhook
 
 Given a rollout whose hook runs for the primary
-switching_database db "$(short_hook beforeUpdate hang 20)" hooks.beforeUpdate.primaryOnly=true
+switching_database db "$(hook beforeUpdate hang)" hooks.beforeUpdate.primaryOnly=true
 from_now
 set_image db app:v2
 wait_until 120 hooks_are db beforeUpdate:0:Running
 When the primary and a replica are evicted
 drain db-0
-drain db-1
-promote db-2
-edit db "$(short_hook beforeUpdate switchover 20)" hooks.beforeUpdate.primaryOnly=true
+drain db-2
+pause_for 10
+assert not steps_match db delete
+json_patch pod "$(status db 'hooks[0].pod')" '[{"op": "replace", "path": "/spec/containers/0/image", "value": "hook:switchover"}]'
+edit db "$(hook beforeUpdate switchover)" hooks.beforeUpdate.primaryOnly=true
 wait_until 180 completed db
-for pod in db-0 db-1; do wait_until 120 lived "$pod" 2; done
+for pod in db-0 db-2; do wait_until 120 lived "$pod" 2; done
 wait_until is_at_rest db
 Then the eviction of db-0 ran no hook beside that of its update
-assert is '' "$(pod_events | gojq -r 'select(.type == "ADDED").object.spec.containers[0].env // [] | from_entries |
-    select(.NEOSET_CAUSE == "eviction" and .NEOSET_POD == "db-0").NEOSET_POD')"
+assert is 1 "$(steps_of db | grep -o beforeUpdate:0 | wc -l)"
 assert always_ready db 2
 
 When a rollout begins while the hook of an eviction runs

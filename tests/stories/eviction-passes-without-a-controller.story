@@ -19,7 +19,7 @@ drain db-1
 wait_until steps_match db .
 kill_controller
 Then the pod is evicted at once
-wait_until 10 gone pod db-1
+wait_until 2 steps_match db delete:1
 And the run does not outlive it
 start_controller
 wait_until 45 is_at_rest db

@@ -20,6 +20,11 @@ And the journal has the hook, the wait and the end of the eviction
 facts=$("$build/neoset-audit" export -o jsonl --journal "$journal" | gojq -c '.detail | if type == "string" then fromjson end | objects')
 assert is 'eviction succeeded true' "$(gojq -r '.hooks[]? | select(.waited_us) | "\(.cause) \(.result) \(.waited_us > 0)"' <<<"$facts" | sort -u)"
 assert is 'db-0 evicted' "$(gojq -r '.eviction | values | "\(.pod) \(.result)"' <<<"$facts" | sort -u)"
+And the history shows all of that as one operation
+if [ -z "${CRASH_AT:-}" ]; then # a controller that has just started cannot tell when the label moved
+    operation=$("$build/neoset-audit" export failovers -o jsonl --journal "$journal" | gojq -r 'select(.from == "db-0").operation')
+    assert matches 'eviction.*db-0.*primary' "$("$build/neoset-audit" show "$operation" --journal "$journal")"
+fi
 
 When a pod is deleted
 from_now

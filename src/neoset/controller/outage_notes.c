@@ -123,12 +123,20 @@ static void widen_to_last_leader(const struct controller *controller, struct out
     }
 }
 
-/* Only a rollout that was updating the primary explains a failover. A repair never does: it follows from the
- * same failure. */
+/* The repair of a lost pod explains no failover, because it follows from the same failure. That of an
+ * eviction does, if its hook has moved the primary before the pod went. */
+static bool eviction_explains(const struct set_group *group, const struct outage *failover)
+{
+    const struct hook_run *run = group->set ? hook_runs_find_eviction(&group->set->rollout.hooks) : NULL;
+    if (!run || run->ordinal != failover->ordinal || failover->down_us < run->first_attempt_us)
+        return false;
+    return !kubelet_reason_is_disruption(failover->reason);
+}
+
 static bool rollout_explains(const struct controller *controller, const struct set_group *group,
                              const struct outage *failover)
 {
-    if (!failover->was_updating || predates_rollout(controller, group, failover))
+    if (predates_rollout(controller, group, failover))
         return false;
     return !kubelet_reason_is_disruption(failover->reason); /* such as an eviction in mid-rollout */
 }
@@ -139,12 +147,15 @@ static void write_failover_note(struct controller *controller, const struct set_
     CLEANUP_JSON cJSON *detail = describe(controller, group, tracked, failover, is_up);
     add_pod(detail, HISTORY_FROM, group, failover->ordinal);
     add_pod(detail, HISTORY_TO, group, is_up ? failover->successor : FAILOVER_NO_POD);
-    int64_t rollout = tracking_open_operation(controller, group, "rollout");
+    int64_t operation =
+        tracking_open_operation(controller, group, failover->was_updating ? "rollout" : "repair");
     if (!is_up && !failover->down_recorded)
-        failover->has_operation = rollout && rollout_explains(controller, group, failover);
+        failover->has_operation =
+            operation && (failover->was_updating ? rollout_explains(controller, group, failover)
+                                                 : eviction_explains(group, failover));
     failover->note_seq = journal_note(
         controller->journal,
-        (struct journal_entry){.operation = failover->has_operation ? rollout : 0,
+        (struct journal_entry){.operation = failover->has_operation ? operation : 0,
                                .action = is_up ? HISTORY_NOTE_PRIMARY_UP : HISTORY_NOTE_PRIMARY_DOWN,
                                .object = "NeoSet",
                                .namespace = group->namespace,
