@@ -35,7 +35,7 @@ pdb() { # NAME MIN-AVAILABLE SET...
 # switching_database NAME [FIELD...]: three settled pods with all that an eviction's hook needs. The first is the primary.
 switching_database() {
     pdb "$1" 2 "$1"
-    neoset "$1" "$(primary)" "podDisruptionBudget=$1" "$(short_hook beforeUpdate switchover)" "$(short_hook afterUpdate 'done')" \
+    neoset "$1" "$(primary Last)" "podDisruptionBudget=$1" "$(short_hook beforeUpdate switchover)" "$(short_hook afterUpdate 'done')" \
         hooks.afterUpdate.afterReplacement=true "${@:2}"
     wait_until settled "$1"
     promote "$1-0"
