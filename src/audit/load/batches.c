@@ -25,7 +25,8 @@ struct batches {
     bool is_divided;
     struct span spans[AUDIT_JOURNALS_MAX];
     size_t notes[BUCKET_END]; /* in each bucket */
-    size_t first, end;        /* the selected buckets */
+    bool is_halved;
+    size_t first, end; /* the selected buckets */
 };
 
 static size_t notes_in_batch(const struct audit *audit)
@@ -169,6 +170,11 @@ int batches_begin_states(struct audit *audit, const struct audit_filter *range, 
     return r;
 }
 
+void batches_halve(struct audit *audit)
+{
+    audit->batches->is_halved = true;
+}
+
 bool batches_next(struct audit *audit, int result)
 {
     struct batches *batches = audit->batches;
@@ -180,7 +186,7 @@ bool batches_next(struct audit *audit, int result)
     }
     batches->first = batches->end;
     size_t notes = 0;
-    while (batches->end < BUCKET_END && notes < notes_in_batch(audit))
+    while (batches->end < BUCKET_END && notes * (batches->is_halved ? 2 : 1) < notes_in_batch(audit))
         notes += batches->notes[batches->end++];
     return true;
 }

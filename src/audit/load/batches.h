@@ -15,6 +15,8 @@ int batches_begin(struct audit *audit, const struct audit_filter *range, struct 
 int batches_begin_states(struct audit *audit, const struct audit_filter *range, struct error **err);
 /* Whether the selected journals have so many entries that a report should not read them all at once. */
 bool batches_are_needed(const struct audit *audit);
+/* After either beginning, for a reader that keeps as much again as the judging does. */
+void batches_halve(struct audit *audit);
 /* Selects each batch in turn. False after the last one or an error, which selects all workloads again. */
 bool batches_next(struct audit *audit, int result);
 

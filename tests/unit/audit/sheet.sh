@@ -43,6 +43,9 @@ is "a time without trouble has one row, beside the changes that the page shows f
     "2027-01-02 19:34:00|No incident was recorded. db was Ready throughout|2027-01-02 19:35:00" \
     "$(ask "SELECT when_utc, what_happened, ended_utc FROM sheet WHERE when_utc >= '2027-01-02 19:34'")"
 
+write --for pod/db-1 --journal in-place.db
+is_like "a pod's sheet denies no incident" "summary|db-1 was not Ready for *" "$(ask "SELECT kind, what_happened FROM sheet WHERE kind IN ('summary', 'no-incident')")"
+
 write -n five --journal repair-at-zero.db
 is "a crash, the time at 0 replicas and the start add up to the incident" "339 140 11" \
     "$(ask "SELECT seconds_down FROM sheet WHERE kind = 'outage'" | xargs)"

@@ -68,6 +68,9 @@ gives 0 'Evidence of db from .*1 of 1 pod is Ready now.*exited with code 137 \(O
 is 'conclusions' '' "$(grep -oE 'down for|degraded|First:|Longest:|Ready replicas|## Downtime|## Chronology' <<<"$output")"
 gives 0 'Revision 2: .*ticket 7.*Revision 3: helm rolled back' \
     postmortem --reconstruct --for sts/web -n default -o markdown
+neoset-audit postmortem --reconstruct --for sts/db -n default --csv sheet.csv &>/dev/null
+is_like 'the sheet has the evidence' '*"Nobody recorded this time*OOMKilled*"evidence"*' "$(cat sheet.csv)"
+is 'and no outage' 0 "$(grep -c '"outage"' sheet.csv)"
 gives 0 'Evidence of quiet .*Nobody recorded.*quiet-0 . last change of Ready: to True' postmortem --reconstruct --for sts/quiet -n default -o markdown
 is 'words for a quiet time' '' "$(grep -oiE 'no incident|no outage|throughout|0 with|not running' <<<"$output")"
 gives 0 'is reconstructed.*db-0.*at_least' export outages --reconstruct -n default

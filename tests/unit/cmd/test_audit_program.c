@@ -102,7 +102,7 @@ static void exit_codes_are_those_that_scripts_rely_on(void **state)
         {"in-doubt --kind deletes --journal JOURNAL", 2, "orphan-delete"},
         {"in-doubt --kind delete --journal JOURNAL", 0, "no step is in doubt"},
         {"show --journal JOURNAL", 2, "needs OP"},
-        {"stats --by week --journal JOURNAL", 0, NULL},
+        {"stats --by week --journal JOURNAL", 0, "FAILED: those that the controller gave up"},
         {"stats --by month --journal JOURNAL", 2, "week"},
         {"export waits --journal JOURNAL", 0, NULL},
         {"export outages --journal JOURNAL", 0, "no outages were recorded"},

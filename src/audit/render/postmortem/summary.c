@@ -311,9 +311,12 @@ static void add_quiet_time(struct sorted_rows *rows, const struct review *review
         time.until_us ?: MAX(time.since_us, MIN(scope->until_us ?: INT64_MAX, review->known_until_us));
     CLEANUP_FREE char *headline =
         review->focus ? xstrdup("No incident was recorded") : range_headline(review);
-    CLEANUP_FREE char *what = xasprintf(
-        "%s%s", str_starts_with(headline, "No incident") ? "" : "No incident was recorded. ", headline);
-    add_line(rows, (struct line){"no-incident", time, US_PER_S, .what = what});
+    /* Incidents are those of workloads, so a report on a pod selects none. */
+    bool selects_incidents = !time.owner || filter_covers(scope, time.owner, NULL, NULL);
+    bool denies = selects_incidents && !str_starts_with(headline, "No incident");
+    CLEANUP_FREE char *what = xasprintf("%s%s", denies ? "No incident was recorded. " : "", headline);
+    add_line(rows,
+             (struct line){selects_incidents ? "no-incident" : "summary", time, US_PER_S, .what = what});
 }
 
 void postmortem_summary(const struct review *review, struct out *out)
