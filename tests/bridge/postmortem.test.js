@@ -76,6 +76,10 @@ test('a row links to its postmortem, behind the guards of Bridge', async (t) => 
     assert.ok(y < 850, 'the table begins on the first screen');
     await screenshot(report, `postmortem-${width}`);
   }
+  await report.setViewportSize({ width: 360, height: 900 });
+  await report.emulateMedia({ media: 'screen' });
+  await report.locator('td:not(.short)').evaluateAll((cells) => cells.forEach((cell) => cell.append(` db@sha256:${'0'.repeat(64)}`)));
+  assert.equal(await report.locator('html').evaluate((root) => root.scrollWidth), 360, 'a digest wraps on a phone');
 });
 
 test("refuses another cluster's journal", async (t) => {
