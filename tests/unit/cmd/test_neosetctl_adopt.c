@@ -295,7 +295,8 @@ static void a_template_that_is_deployed_during_the_undo_is_rolled_out(void **sta
     assert_int_equal(stage->run.exit_code, -1);
     stage->run.environment[3] = NULL;
     expect_run(stage, "continue", 1, "has the strategy OnDelete until its pods are labelled",
-               "1 adoption is unfinished");
+               "`adopt --undo` is unfinished");
+    expect_said(stage, "  resume     neosetctl adopt --undo db -n default\n");
     expect_run(stage, ADOPT, 2, "", "an undo is unfinished");
     stage_write(stage, "PATCH", SETS "/db",
                 "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:9'}]}}}}");
