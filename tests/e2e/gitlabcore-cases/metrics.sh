@@ -27,6 +27,7 @@ case_metrics() {
     # The alerts for StatefulSets need --resize-statefulsets, so tests/e2e/resize-policy looks for their metric.
     gojq --yaml-input '.groups[].rules[] | select(.alert // "" | test("^(NeoSet|GitLabCore)"))' deploy/alerts.yaml |
         grep -ho 'neoset_[a-z_]*' - tests/golden/released-metrics.txt | while read -r name; do
+        [ "$name" != neoset_eviction_webhook_reachable ] || continue # it needs the webhook, as in tests/e2e/evictions
         # It has a series only after two crashes, which tests/resume/crashing.py checks.
         [ "$name" != neoset_object_skipped ] || name="# TYPE $name"
         expect_match . grep "^${name}[ {]" "$state/metrics"
