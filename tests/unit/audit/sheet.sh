@@ -24,6 +24,8 @@ deployed image 1 -> 2. Change cause: Release 2|helm|completed
 requested the resize (data 1Gi -> 2Gi)|helm|completed
 deployed image 2 -> crash. Change cause: Release 3|helm|rolled back, after Error
 rolled back image crash -> 2|neosetctl|completed" "$(ask "SELECT what_happened, who, how_it_ended FROM sheet WHERE kind = 'change'")"
+is_like "a long warning leaves the column narrow" "The controller warned of ClaimTemplateNotMounted|No container mounts *" \
+    "$(ask "SELECT what_happened, where_the_time_went FROM sheet WHERE kind = 'event' LIMIT 1")"
 is "a crash" "2027-01-02 19:33:27|shop|NeoSet/db|db-1|container db exited with code 3||12|exact|12.2s waiting for a restart|\
 Ready: the same pod|2027-01-02 19:33:39|outage" "$(ask 'SELECT * FROM sheet WHERE seconds_down = 12')"
 is "the incident has the page's headline" "Incident: $(sed -n 's/^## //p' page.md | head -n 1)" \
@@ -80,7 +82,7 @@ is_like "and in list" "*adopt --undo: NeoSet db -> StatefulSet db*adopt: Statefu
 is "in a pipe, with a limit, and whole as data" "ID 68 28 24 4, ID 68 28 24, 8" \
     "$(list | cut -d ' ' -f 1 | xargs), $(list --limit 3 | cut -d ' ' -f 1 | xargs), $(list -o jsonl | wc -l)"
 
-events() { ask "SELECT what_happened FROM sheet WHERE kind = 'event' AND what_happened LIKE '%eviction%'"; }
+events() { ask "SELECT what_happened || where_the_time_went FROM sheet WHERE kind = 'event' AND what_happened LIKE '%eviction%'"; }
 write -A --journal eviction.db
 is "an eviction has its hook, its wait and its switchover" "The primary moved from db-0 to db-1, with 0ms without a primary. \
 The beforeUpdate hook for the eviction of db-0 was running

@@ -12,6 +12,7 @@
 #include "audit/tell/incidents.h"
 #include "audit/tell/wording.h"
 
+enum { WHAT_BYTES = 100 };
 enum { WHEN, NAMESPACE, WORKLOAD, POD, WHAT, WHO, SECONDS, BOUND, WHERE, HOW_ENDED, ENDED, KIND, COLUMNS };
 
 /* A spreadsheet reads no time that has a zone, so the names say it. */
@@ -139,6 +140,13 @@ static void add_course_row(struct sorted_rows *rows, const struct course *course
     CLEANUP_FREE char *where = phases_text(course->review, row);
     CLEANUP_FREE char *harm = component ? component_harm_text(component) : NULL;
     CLEANUP_FREE char *what = harm ? xasprintf("%s%s", harm, component_occasion_text(component)) : NULL;
+    /* A spreadsheet makes a column as wide as its longest text, which would push `who` off the screen. */
+    const char *detail =
+        row->kind == COURSE_EVENT && strlen(row->text) > WHAT_BYTES ? strstr(row->text, ": ") : NULL;
+    if (detail) {
+        what = xstrndup(row->text, (size_t)(detail - row->text));
+        str_replace(&where, detail + strlen(": "));
+    }
     const char *kind = row->kind == COURSE_OUTAGE ? "start" : "event";
     add_line(
         rows,
