@@ -111,6 +111,8 @@ is "the sheet has each" "$("$audit" export outages -n flapping --journal ordinar
 write -A --journal controller-0.db --journal gitlab.db --journal recorder.db --journal neosetctl.db
 is "several kinds of workload" "GitLabCore/gitlab NeoSet/cache NeoSet/db StatefulSet/log" \
     "$(ask "SELECT DISTINCT workload FROM sheet WHERE kind = 'outage' ORDER BY 1" | xargs)"
+is "a crash that follows an update" "updated in place; then container db exited with code 3, 2 times" \
+    "$(ask "SELECT what_happened FROM sheet WHERE when_utc = '2027-01-08 14:09:36' AND kind = 'outage'")"
 is "a component" "Deployment gitlab-webservice had no Ready replica for at least 7.7s|7|at_least|recovered" \
     "$(ask "SELECT what_happened, seconds_down, bound, how_it_ended FROM sheet WHERE kind = 'outage' AND namespace = 'gitlab'")"
 is_like "an edit is not named after its hooks" "requested the install (*9.8.4)" \

@@ -140,6 +140,9 @@ static void add_course_row(struct sorted_rows *rows, const struct course *course
     CLEANUP_FREE char *where = phases_text(course->review, row);
     CLEANUP_FREE char *harm = component ? component_harm_text(component) : NULL;
     CLEANUP_FREE char *what = harm ? xasprintf("%s%s", harm, component_occasion_text(component)) : NULL;
+    /* A crash after an update must not read as that update alone. */
+    if (row->failures && *row->failures && !str_starts_with(row->failures, row->text))
+        what = xasprintf("%s; then %s", row->text, row->failures);
     /* A spreadsheet makes a column as wide as its longest text, which would push `who` off the screen. */
     const char *detail =
         row->kind == COURSE_EVENT && strlen(row->text) > WHAT_BYTES ? strstr(row->text, ": ") : NULL;
