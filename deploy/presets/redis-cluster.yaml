@@ -1,6 +1,8 @@
 # A patch for `neosetctl adopt` and `convert`: Redis Cluster, from CloudPirates' chart redis with architecture=cluster.
-# docs/reference/presets.md explains it. redis-cluster-values.yaml runs the same script in a drain.
+# docs/reference/presets.md explains it. redis-cluster-values.yaml runs the same script in preStop.
 spec:
+  updateStrategy:
+    podDisruptionBudget: redis # With the chart's pdb.enabled. --preset finds the name by itself.
   hooks:
     beforeUpdate:
       fromContainer: redis # It has the password, as REDISCLI_AUTH.
@@ -128,4 +130,5 @@ spec:
           esac
     afterUpdate:
       fromContainer: redis
+      afterReplacement: true
       command: *command

@@ -1,7 +1,7 @@
 #!/bin/sh -e
 # SPDX-License-Identifier: Apache-2.0
 [ "$NEOSET_REPLICAS" != 1 ] || exit 0
-pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} peers=$NEOSET_PEERS
+pod=$NEOSET_POD_IP name=$NEOSET_POD peers=$NEOSET_PEERS
 redis_port=${PRESET_REDIS_PORT:-6379} sentinel_port=${PRESET_SENTINEL_PORT:-26379}
 
 fail() { echo "$*" >&2; exit 1; }
@@ -20,7 +20,7 @@ cli() ( # PASSWORD PORT HOST COMMAND...
   port=$2 host=$3
   shift 3
   # shellcheck disable=SC2086 # a list of flags
-  exec timeout "${seconds:-5}" redis-cli -e $PRESET_REDIS_CLI_FLAGS -h "$host" -p "$port" "$@"
+  exec timeout 5 redis-cli -e $PRESET_REDIS_CLI_FLAGS -h "$host" -p "$port" "$@"
 )
 redis() { cli "$AUTH" "$redis_port" "$@"; }
 sentinel() { cli "$SENTINELAUTH" "$sentinel_port" "$@"; }
@@ -150,28 +150,7 @@ pause_and_fail_over() {
   redis "$pod" config rewrite
 }
 
-# When all pods stop, the chart restarts with pod 0 as the primary, so that pod must miss no write.
-end_if_others_stop() {
-  for host in $peers; do
-    [ "$(redis "$host" pubsub numsub neoset-stopping | sed -n 2p)" = 0 ] || { redis "$pod" client pause 30000 write; exit; }
-  done
-}
-
-caller=${NEOSET_HOOK:-preStop}
-if [ "$caller" = preStop ]; then
-  # A subscription shows that this pod is stopping. The kubelet would wait for it if it kept the output open.
-  (exec >/dev/null 2>&1; seconds=30 redis "$pod" subscribe neoset-stopping) &
-  # Pods that are deleted together get time to see each other, and a replica may just be taking over.
-  sleep 2
-  [ "$(role "$pod")" = master ] || sleep 3
-  [ "$(role "$pod")" = master ] || exit 0
-  peers=$(redis "$pod" info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\).*/\1/p')
-  [ -n "$peers" ] || exit 0
-  end_if_others_stop
-else
-  await_network
-fi
-
+await_network
 find_group
 [ -n "$peers" ] || peers=$(healthy "$pod" sentinels | sed 's|/.*||') # without a serviceName
 await find_primary
@@ -179,7 +158,6 @@ await find_primary
 [ "$primary" = "$pod" ] || follows "$pod" || { echo "$name is no working replica: nothing depends on it"; exit 0; }
 await others_are_settled
 [ "$primary" = "$pod" ] || exit 0
-[ "$caller" != preStop ] || end_if_others_stop
 
 echo "$name is the primary: switching over"
 # Valkey 9 holds the writes by itself.

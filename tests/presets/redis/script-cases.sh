@@ -47,8 +47,6 @@ start_shards() { # REPLICAS of each of three primaries
     for n in $(seq $members); do eventually redis_says "(slave.*){$((3 * $1))}" "$n" cluster nodes; done
 }
 
-in_prestop=(NEOSET_HOOK= NEOSET_PEERS= NEOSET_REPLICAS= NEOSET_MAY_POSTPONE=)
-
 expect_saved_switchover() {
     ends 0 '' "$members" NEOSET_MAY_POSTPONE=true
     ends 75 '' 1 NEOSET_MAY_POSTPONE=true
@@ -186,29 +184,6 @@ case_sentinel_dies_in_failover() {
     ends 1 'ends by itself' 1
 }
 
-case_sentinel_all_stop() {
-    start_sentinels
-    ends 0 '' 3 "${in_prestop[@]}"
-    is "files that the subscriber keeps open, for which the kubelet would wait" '' \
-        "$(find /proc/[0-9]*/fd -lname "$E2E_STATE/out" 2>/dev/null)"
-    ends 0 '' 1 "${in_prestop[@]}"
-    is "the role of a primary whose replica stops too" master "$(role 1)"
-    is "its writes are paused" yes "$(timeout 1 redis-cli set a 1 || echo yes)"
-}
-
-case_sentinel_replica_stops_late() {
-    local primary
-    start_sentinels
-    end_process sentinel-3 0
-    start_script 1 "${in_prestop[@]}"
-    primary=$!
-    eventually grep -q Waiting "$E2E_STATE/out"
-    ends 0 '' 2 "${in_prestop[@]}"
-    restart sentinel-3
-    wait "$primary"
-    is "the role of a primary whose replica stops too" master "$(role 1)"
-}
-
 case_cluster_broken_members() {
     start_shards 1
     ends 75 '' 1 NEOSET_MAY_POSTPONE=true
@@ -228,5 +203,5 @@ case_cluster_redis_6() { use_redis 6.2.6; start_shards 1; expect_saved_switchove
 case_cluster_without_replicas() {
     start_shards 0
     ends 1 clusterReplicaCount 1
-    ends 1 clusterReplicaCount 1 "${in_prestop[@]}"
+    ends 1 clusterReplicaCount 1 NEOSET_HOOK= NEOSET_PEERS= NEOSET_REPLICAS= NEOSET_MAY_POSTPONE= # as in preStop
 }

@@ -81,26 +81,6 @@ for field in hooks.beforeUpdate=hook hooks.afterUpdate=hook 'updateStrategy.prim
 done
 warns "OnDelete and a hook that still runs" "" "$on_delete | .spec.hooks.beforeScaleDown = hook"
 
-drains="NeoSet set switches over in rollouts but not in drains"
-postpones='.spec.hooks.beforeUpdate = hook + {postponeExitCode: 75}'
-pre_stop='pod.containers[0].lifecycle.preStop = {exec: {command: ["switch-over"]}}'
-# Each call adopts a StatefulSet of its own, and passes the NeoSet's fields as a patch.
-adopt_warns() { # what words filter
-    local name=set$((passed + failed))
-    manifests "$3 | del(.spec.hooks, .spec.updateStrategy) | (.metadata.name, .spec.selector.matchLabels.app, template.metadata.labels.app) = \"$name\"" |
-        "$build/neosetctl" apply -f - >/dev/null
-    is "$1" "0${2:+ $2}" "$(warnings adopt "statefulset/$name" --dry-run -p "$(manifests "$3 | {spec: {hooks: .spec.hooks,
-        updateStrategy: (.spec.updateStrategy // {})}}")" | sed "s/ no Service.*//; s/$name/set/" | tr -d '\n')"
-}
-warns "convert is silent about drains" "" "$postpones"
-adopt_warns "a hook that postpones" "$drains" "$postpones"
-adopt_warns "a hook and a primary" "$drains" '.spec.hooks.beforeUpdate = hook | .spec.updateStrategy.primary.selector.matchLabels.a = "b"'
-adopt_warns "a switchover by a person" "$drains" '.spec.updateStrategy.primary = {selector: {matchLabels: {a: "b"}}, update: "AfterSwitchover"}'
-adopt_warns "a preStop" "" "$postpones | $pre_stop"
-adopt_warns "a preStop that sleeps" "$drains" "$postpones | pod.containers[0].lifecycle.preStop.sleep.seconds = 5"
-adopt_warns "a preStop whose Sentinel is gone" "$drains" "$postpones | $pre_stop"' | pod.containers += [{name: "sentinel", image: "db:1"}]'
-adopt_warns "no pod to switch to" "" "$postpones | .spec.replicas = 1"
-
 zone='.metadata.labels["rollout-group"] = "db"'
 warns "a zone" "Grafana's rollout-operator ignores the label rollout-group on NeoSet db" "$zone | $on_delete"
 warns "a zone that updates itself" "" "$zone"
