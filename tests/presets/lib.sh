@@ -17,8 +17,9 @@
 # It must define these functions, chart_manifest only with $chart:
 #   image_archives IMAGE           Builds and caches the image, and prints the paths of OCI archives. Exit code 77 skips the
 #                                  row.
-#   manifest                       Prints the StatefulSet and its companions as YAML, for $image. $password, $broken and $drain
-#                                  (add the preStop) are yes or empty. $kind is statefulset until the adoption.
+#   manifest                       Prints the StatefulSet and its companions as YAML, for $image. $password, $broken, $drain
+#                                  (add the preStop) and $webhook (add a PodDisruptionBudget, for tests/presets/drains) are yes
+#                                  or empty. $kind is statefulset until the adoption.
 #   chart_manifest                 The same from the chart, through render_chart RELEASE HELM_FLAG....
 #   is_healthy                     Succeeds if every member serves and has caught up. It must fail for the broken release. It
 #                                  runs without set -e.
@@ -60,7 +61,7 @@ require_database() {
 }
 load_adapter() { # DATABASE
     db=$1 here=tests/presets/$1 driver=tests/presets/$1/driver.py
-    password=yes broken='' drain='' release=0 kind=neoset
+    password=yes broken='' drain='' webhook='' release=0 kind=neoset
     # shellcheck source=/dev/null
     . "$here/adapter.sh"
 }
@@ -165,7 +166,7 @@ uninstall() {
 install_statefulset() {
     import_image
     uninstall
-    ns=$db-$((EPOCHSECONDS % 100000)) kind=statefulset
+    ns=${namespace:-$db-$((EPOCHSECONDS % 100000))} kind=statefulset
     k create namespace "$ns"
     k label namespace "$ns" "presets=$db" "pod-security.kubernetes.io/enforce=$pod_security"
     create_volumes '' "$replicas"

@@ -7,18 +7,19 @@
 replicas=6 shards=3 chart=redis values=deploy/presets/redis-cluster-values.yaml
 [ -z "${CHARTS:-}" ] || set=redis
 
-# The broken release starts without cluster mode.
+# The broken release starts without cluster mode. The values file's preStop runs before the manifest's own.
 manifest() {
     own_manifest "$here/manifest.yaml" '
         if $broken != "" then .containers[0].args += ["--cluster-enabled", "no"] end |
-        if $values then .containers[0] |= stop_with($values.customScripts.preStop.command) end' \
-        --argjson values "$(drain_values "$values")"
+        if $drain != "" then .containers[0].lifecycle.preStop.exec.command |= ["sh", "-c", "\"$@\"; " + .[2], "sh"] + $pre_stop end' \
+        --arg drain "$drain" --argjson pre_stop "$(gojq --yaml-input .customScripts.preStop.command "$values")"
 }
 
 chart_manifest() {
     render_chart redis --set "image.tag=${image#*:},image.pullPolicy=IfNotPresent,persistence.size=1Gi" \
         --set architecture=cluster,replicaCount=6,clusterReplicaCount=1,auth.enabled=false \
-        ${password:+--set auth.enabled=true,auth.password=test-password} ${drain:+--values "$values"}
+        ${password:+--set auth.enabled=true,auth.password=test-password} ${drain:+--values "$values"} \
+        ${webhook:+--set pdb.enabled=true,pdb.maxUnavailable=1}
 }
 
 initialize() {

@@ -4,21 +4,21 @@
 
 # shellcheck source=../redis/common.sh
 . tests/presets/redis/common.sh
-chart=redis-ha values=deploy/presets/redis-sentinel-values.yaml
+chart=redis-ha bench_events=rollout
+skip[eviction]="It has no preStop. tests/presets/drains has its evictions."
 [ -z "${CHARTS:-}" ] || set=redis-ha-server
 
 # In the broken release, Redis accepts connections but cannot copy the primary, and Sentinel is on another port.
 manifest() {
     own_manifest tests/presets/redis-sentinel/manifest.yaml '
-        if $broken != "" then .containers[0].command += ["--masteruser", "nobody"] | .containers[1].command += ["--port", "26380"] end |
-        if $values then .containers[] |= stop_with($values[.name].lifecycle.preStop.exec.command) end' \
-        --argjson values "$(drain_values "$values")"
+        if $broken != "" then .containers[0].command += ["--masteruser", "nobody"] | .containers[1].command += ["--port", "26380"] end'
 }
 
 chart_manifest() {
+    sed -n '/^## redis-sentinel/,/^## /p' deploy/docs/reference/presets.md | sed -n '/^```yaml/,/^```$/{/^```/!p}' >"$state/values.yaml"
     render_chart redis-ha --set "image.repository=${image%:*},image.tag=${image#*:},hardAntiAffinity=false,persistentVolume.size=1Gi" \
         ${password:+--set auth=true,redisPassword=test-password,sentinel.auth=true,sentinel.password=test-sentinel} \
-        ${drain:+--values "$values"}
+        ${webhook:+--values "$state/values.yaml"}
 }
 
 sentinel() { k exec "$1" -c sentinel -- env ${password:+REDISCLI_AUTH=test-sentinel} timeout 10 redis-cli -e -p 26379 "${@:2}"; }

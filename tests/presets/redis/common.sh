@@ -15,21 +15,21 @@ image_archives() {
 
 redis() { k exec "$1" -c redis -- env ${password:+REDISCLI_AUTH=test-password} timeout 10 redis-cli -e "${@:2}"; } # POD COMMAND...
 
-# Prints a manifest with $image, and without passwords unless $password is set. stop_with runs a preStop before the manifest's own.
+# Prints a manifest with $image, and without passwords unless $password is set.
 own_manifest() { # FILE JQ_FILTER for the pod's spec, GOJQ_FLAG...
     sed "s|DATABASE_IMAGE|$image|" "$1" | gojq --yaml-input --yaml-output --arg password "$password" --arg broken "$broken" "${@:3}" \
-        'def stop_with($command): .lifecycle.preStop.exec.command |= if . then ["sh", "-c", "\"$@\"; " + .[2], "sh"] + $command else $command end;
-        if .kind == "StatefulSet" then .spec.template.spec |= (
+        'if .kind == "StatefulSet" then .spec.template.spec |= (
             if $password == "" then del(.. | .env?[]? | select(.valueFrom.secretKeyRef)) end | '"$2"') end'
+    [ -z "$webhook" ] || printf '%s\n' --- \
+        '{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: db}}}}'
 }
-drain_values() { if [ -n "$drain" ]; then gojq --yaml-input . "$1"; else echo null; fi; } # FILE
 
 # The preStop of our manifests records the role. Every pod must stop once, and as a replica.
 role_files() { get pvc ".items[] | \"$state/\\(.spec.volumeName)/role-at-stop\""; }
 roles_at_stop() { role_files | xargs -d '\n' cat | uniq -c | xargs; }
 before_rollout() { role_files | xargs -d '\n' rm -f; }
 check_rollout() { [ -n "${CHARTS:-}" ] || expect "$replicas slave" roles_at_stop; }
-check_eviction() { [ -n "${CHARTS:-}" ] || expect slave k exec "$set-0" -c redis -- tail -n 1 /data/role-at-stop; }
+check_eviction() { [ -n "${CHARTS:-}" ] || expect slave k exec "$1" -c redis -- tail -n 1 /data/role-at-stop; }
 
 a_hook_says() { [[ $(k logs "$(names pods --field-selector status.phase=Failed)") =~ $1 ]]; } # REGEX
 row_wrong_password() {
