@@ -76,6 +76,8 @@ static struct standing standing_of(struct plan *plan, const struct slot *slot)
                         ? "is kept from being Ready by another controller's readiness gate "
                           "(readiness: Containers ignores such gates)"
                         : standing.unavailable;
+    if (slot->pod)
+        standing.settling = explain_settling(plan, slot);
     if (standing.is_crashing && slot_has_trouble(slot))
         standing.crash = slot_trouble(slot);
     bool is_outdated = slot_is_live(slot) && !slot->updated;
@@ -114,6 +116,7 @@ void standings_done(struct standings *standings)
     for (size_t i = 0; i < standings->count; i++) {
         free(standings->items[i].hold);
         free(standings->items[i].crash);
+        free(standings->items[i].settling);
     }
     if (standings->rehearsal)
         rehearsal_done(standings->rehearsal);

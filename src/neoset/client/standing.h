@@ -12,6 +12,7 @@ struct standing {
     const char *member;           /* its state in the rollout, such as "Cleared"; static; NULL outside one */
     const char *health;           /* of a live pod: health_text(), or "NodeLost"; otherwise NULL */
     char *hold;                   /* when a lasting hold on its update ends: "once ..."; or NULL */
+    char *settling;               /* why a pod that is ready may not be available yet, or NULL */
     char *crash;                  /* how the status words its crash loop, or NULL */
     bool is_broken, is_starting, is_on_lost_node;
     bool is_crashing; /* since its last update; between two crashes it is not broken, and may be Ready */

@@ -28,11 +28,16 @@
 
 /* One letter a pod, ordinal 0 first: O old and ready, T target and ready, u being updated, b broken on the
  * target, d drained for its update, D likewise and new, c in a crash loop on the target, x terminating,
- * S still a StatefulSet's, f nobody's, m missing. */
+ * r ready again after three crashes, S still a StatefulSet's, f nobody's, m missing. */
 #define CRASHING_POD                                                                                         \
     "'phase':'Running','conditions':[{'type':'Ready','status':'False','lastTransitionTime':"                 \
     "'2026-11-30T07:59:00Z'}],'containerStatuses':[{'name':'mysql','ready':false,'restartCount':3,'state':"  \
     "{'waiting':{'reason':'CrashLoopBackOff','message':'back-off 40s restarting failed container'}}}]"
+
+#define RECOVERED_POD                                                                                        \
+    "'phase':'Running','conditions':[{'type':'Ready','status':'True'}],'containerStatuses':[{'name':'mysql'" \
+    ","                                                                                                      \
+    "'ready':true,'restartCount':3,'state':{'running':{'startedAt':'2026-11-30T07:59:55Z'}}}]"
 
 /* A pod of the StatefulSet that is being adopted, or of nobody. */
 static cJSON *foreign_pod(int ordinal, const char *owner_kind)
@@ -73,6 +78,9 @@ static cJSON *pods_of(const char *letters)
             break;
         case 'c':
             json_append_item(pods, pod_of(ordinal, "new", "mysql:8.1", UPDATED_AT_07_58, CRASHING_POD));
+            break;
+        case 'r':
+            json_append_item(pods, pod_of(ordinal, "new", "mysql:8.1", "", RECOVERED_POD));
             break;
         case 'S':
             json_append_item(pods, foreign_pod(ordinal, "StatefulSet"));
@@ -433,6 +441,14 @@ static void a_crash_is_stated_once(void **state)
     assert_non_null(strstr(late, "  pod        mysql-3: see above; 2m00s so far"));
 }
 
+static void a_wait_that_crashes_prolong_says_so(void **state)
+{
+    struct scene scene = *scene_named("crash-loop");
+    scene.pods = "OOOrT";
+    CLEANUP_FREE char *text = why_of(*state, &scene, NULL);
+    assert_non_null(strstr(text, "mysql-3: ready, but has crashed before, so it must stay ready for 80 s"));
+}
+
 static void pods_that_stand_in_line_are_counted(void **state)
 {
     struct history *history = *state;
@@ -640,6 +656,7 @@ int main(void)
         history_test(a_cause_that_is_a_sentence_ends_with_one_full_stop),
         history_test(what_is_known_besides_is_told),
         history_test(a_crash_is_stated_once),
+        history_test(a_wait_that_crashes_prolong_says_so),
         history_test(pods_that_stand_in_line_are_counted),
         history_test(one_outdated_pod_is_named_in_the_singular),
         history_test(an_overdue_lease_comes_before_the_cause),

@@ -54,6 +54,15 @@ char *explain_update(const struct plan *plan, const struct slot *slot)
             : "");
 }
 
+char *explain_settling(const struct plan *plan, const struct slot *slot)
+{
+    int window_s = slot_crash_window_s(plan, slot);
+    if (window_s <= plan->spec->min_ready_seconds)
+        return xstrdup("ready, but not yet for long enough to count as available");
+    return xasprintf("ready, but has crashed before, so it must stay ready for %d s to count as available",
+                     window_s);
+}
+
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late)
 {
     const char *name = slot->pod->name;
@@ -80,5 +89,6 @@ char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late)
         return xasprintf("%s is updated but not ready", name);
     if (slot_is_settled(slot))
         return explain_update(plan, slot);
-    return xasprintf("%s is ready, but not yet for long enough to count as available", name);
+    CLEANUP_FREE char *settling = explain_settling(plan, slot);
+    return xasprintf("%s is %s", name, settling);
 }

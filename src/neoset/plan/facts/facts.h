@@ -66,6 +66,8 @@ char *revision_text(const struct cached_revision *revision, const struct cached_
     "spec.hooks.beforeScaleDown until this message is gone, and add it back."
 /* "db-1 is being updated", with a warning if the pod still gets traffic. */
 char *explain_update(const struct plan *plan, const struct slot *slot);
+/* Why a pod that is ready is not available yet, as "ready, but ...". The caller frees it. */
+char *explain_settling(const struct plan *plan, const struct slot *slot);
 /* The command that deletes the pod, with a warning if it is the primary. */
 char *advise_deletion(const struct plan *plan, const struct slot *slot);
 void explain_unverifiable(struct plan *plan, const struct slot *slot);
@@ -119,6 +121,8 @@ char *hook_title(const struct plan *plan, const struct hook_run *run);
 
 /* observe.c */
 void plan_observe(struct plan *plan);
+/* How long the pod must stay ready because of its recent crashes, or 0. */
+int slot_crash_window_s(const struct plan *plan, const struct slot *slot);
 /* No revision has a higher number. False for NULL. */
 bool plan_is_newest(const struct plan *plan, const struct cached_revision *revision);
 /* For a pod of any kind. Requeues for the time when that becomes true. */
