@@ -131,7 +131,7 @@ case_a_helm_release_is_taken_over() {
 
     # The manual's return to Helm. A second takeover finds objects that the first has labelled.
     k delete gitlabcore gitlab --cascade=orphan --timeout "${PATIENCE}s"
-    k label secret -l owner=neoset,name=gitlab --overwrite owner=helm
+    k label secret,configmap -l owner=neoset,name=gitlab --overwrite owner=helm
     "$(tools/helm 4)" upgrade --install gitlab "$state/charts/gitlab-9.9.1.tgz" -n "$ns" --no-hooks -f - \
         --server-side=true --force-conflicts --take-ownership <<<"{$values}"
     expect gitlab "$helm" list -q -n "$ns"
