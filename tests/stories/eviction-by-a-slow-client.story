@@ -11,3 +11,11 @@ Then the first request after 90 s passes
 pause_for 125
 wait_until 15 steps_match db '^beforeUpdate:1 afterUpdate:1 beforeUpdate:1 afterUpdate:1 delete:1'
 wait_until is_at_rest db
+
+When the second request leaves a hook only a few seconds
+from_now
+drain db-2 75
+Then it passes without one
+pause_for 80
+wait_until 15 steps_match db '^beforeUpdate:2 afterUpdate:2 delete:2'
+wait_until is_at_rest db
