@@ -118,7 +118,8 @@ case_a_renamed_service_gets_its_node_port_if_it_is_valid() {
 case_a_helm_release_is_taken_over() {
     local values='shared-secrets: {enabled: false}' pods
     "$helm" install gitlab "$state/charts/gitlab-9.9.1.tgz" -n "$ns" --no-hooks -f - \
-        <<<"{$values, global: {test: {settings: {first: a, second: b}}}}"
+        <<<"{$values, global: {test: {settings: {first: a, second: b},
+            extraObjects: [{apiVersion: v1, kind: Secret, metadata: {name: only-helms}}]}}}"
     eventually k rollout status deployment/gitlab-webservice deployment/gitlab-sidekiq statefulset/gitlab-gitaly
     pods=$(pod_uids)
     install_release 9.9.1 "$values, global: {test: {settings: {second: b}}}"
@@ -131,9 +132,11 @@ case_a_helm_release_is_taken_over() {
 
     # The manual's return to Helm. A second takeover finds objects that the first has labelled.
     k delete gitlabcore gitlab --cascade=orphan --timeout "${PATIENCE}s"
-    k label secret,configmap -l owner=neoset,name=gitlab --overwrite owner=helm
-    "$(tools/helm 4)" upgrade --install gitlab "$state/charts/gitlab-9.9.1.tgz" -n "$ns" --no-hooks -f - \
-        --server-side=true --force-conflicts --take-ownership <<<"{$values}"
+    k delete secret,configmap -l owner=neoset,name=gitlab
+    "$(tools/helm 4)" install gitlab "$state/charts/gitlab-9.9.1.tgz" -n "$ns" --no-hooks -f - --take-ownership --server-side=false <<<"{$values}"
+    expect only-helms names secret/only-helms
+    "$(tools/helm 4)" upgrade gitlab "$state/charts/gitlab-9.9.1.tgz" -n "$ns" --no-hooks --reuse-values --set global.hosts.domain=example.org
+    expect example.org get cm/gitlab-settings .data.domain
     expect gitlab "$helm" list -q -n "$ns"
     install_release 9.9.1 "$values"
     expect '' "$helm" list -q -n "$ns"
