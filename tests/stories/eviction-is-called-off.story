@@ -12,6 +12,8 @@ pause_for 25
 wait_until 20 steps_were db beforeUpdate:1 afterUpdate:1
 wait_until is_at_rest db
 assert lived db-1 '^[01]$'
+Then the end of the repair claims no lost pod
+assert matches 'no pod is lost' "$("$build/neoset-audit" export entries --journal "$journal")"
 
 When the hook is removed while it runs
 from_now
