@@ -286,6 +286,8 @@ static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, 
     bool may_be_converted = sheet->look.csv_for_spreadsheet && is_text(type, cell);
     if (may_be_converted && (sheet->look.csv_keeps_text ? reads_as_value : looks_like_time)(cell->text)) {
         buf_addf(out, "\"'%s\"", cell->text);
+    } else if (may_be_converted && !sheet->look.csv_raw) {
+        escape_csv_for_spreadsheet(out, cell->text);
     } else if (is_text(type, cell)) {
         escape_csv(out, cell->text, sheet->look.csv_raw);
     } else if (type == SHEET_TIME && sheet->look.csv_for_spreadsheet) {
