@@ -127,5 +127,40 @@ for name in =1+1 12345678901234567890 1e5 dec-1 TRUE; do
     write --for neo/db --journal named.db --csv-raw
     is "the user $name stays text" "'$name" "$(ask "SELECT who FROM sheet WHERE kind = 'change' LIMIT 1")"
 done
+for name in 'x;=1+1' 'x; @a' 'x;\"=1'; do
+    cp in-place.db named.db
+    change named.db "UPDATE entry SET detail = replace(detail, '\"actor\":\"helm\"', '\"actor\":\"$name\"')"
+    write --for neo/db --journal named.db
+    is_like "$name is no formula where ; separates cells" "x;'*" "$(ask "SELECT who FROM sheet WHERE kind = 'change' LIMIT 1")"
+done
+
+# The controller records StatefulSets from the time of its last entry on.
+add_note() { # JOURNAL ACTION DETAIL [OBJECT NAMESPACE NAME], as SQL
+    change "$1" "CREATE TEMP TABLE new AS SELECT * FROM entry WHERE kind = 'note' ORDER BY seq DESC LIMIT 1;
+        UPDATE new SET (seq, at_us) = (SELECT max(seq) + 1, max(at_us) FROM entry), operation = NULL, action = $2, detail = $3,
+            (object, namespace, name) = (${4:-NULL}, ${5:-NULL}, ${6:-NULL});
+        INSERT INTO entry SELECT * FROM new"
+}
+headline() { sed -n 's/^## //p' page.md | head -n 1; }
+cp gitlab.db upgraded.db
+add_note upgraded.db "'past'" "'{\"owner\":\"StatefulSet/gitlab-gitaly\"}'" "'StatefulSet'" "'gitlab'" "'gitlab-gitaly'"
+write -n gitlab --journal upgraded.db --since 2027-01-08T14:04:38Z --until 2027-01-08T14:04:55Z
+is "a reconstruction hides no outage of a component" 1 "$(ask "SELECT count(*) FROM sheet WHERE kind = 'outage'")"
+is_like "nor its headline" "*gitlab-webservice had no Ready replica for at least 7.7s" "$(headline)"
+
+for journal in controller-0 gitlab; do
+    cp $journal.db forbidden-$journal.db
+    add_note forbidden-$journal.db "'gap'" "'{\"since_us\":1,\"reason\":\"disconnected\"}'"
+done
+quiet=(--journal forbidden-controller-0.db --since 2027-01-08T14:00:34Z --until 2027-01-08T14:00:38Z)
+gaps() { ask "SELECT count(*) FROM sheet WHERE kind = 'gap'"; }
+write -n shop "${quiet[@]}"
+is "a gap in the StatefulSets is a row of their namespace" 1 "$(gaps)"
+write --for neo/db "${quiet[@]}"
+is "but none of a NeoSet" "db was Ready throughout 0" "$(headline) $(gaps)"
+write --for pod/db-1 "${quiet[@]}"
+is "or of its pod" 0 "$(gaps)"
+write --for gitlabcore/gitlab --journal forbidden-gitlab.db --since 2027-01-08T14:02:00Z --until 2027-01-08T14:04:00Z
+is "or of a GitLabCore" "No outage of a component of gitlab was seen 0" "$(headline) $(gaps)"
 
 report

@@ -147,6 +147,16 @@ static char *markdown(struct history *history, struct audit_filter filter)
     return report(history, (struct postmortem_request){.filter = filter, .is_markdown = true});
 }
 
+static char *sheet(struct history *history, struct audit_filter filter)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/sheet.csv", history->fixture.folder);
+    history->audit.look.format = SHEET_CSV;
+    free(report(history, (struct postmortem_request){.filter = filter, .csv_target = path}));
+    char *text = history_read_file(path);
+    unlink(path);
+    return text;
+}
+
 static char *markdown_of(struct history *history, int64_t operation)
 {
     CLEANUP_FREE char *id = xasprintf("%" PRId64, operation);
@@ -393,6 +403,8 @@ static void a_busy_week_has_close_ups_and_says_what_it_left_out(void **state)
     CLEANUP_FREE char *time = xstrndup(until + strlen("--until "), strlen("2026-11-30T07:38:15.123456Z"));
     EXPECT(text, "200 operations, 1 with", "Close-up of rollout", "Showing 30 of 200", "| flux |",
            "Older operations are left out");
+    EXPECT(sheet(*state, whole_set),
+           "\n2026-11-30 07:00:00,,,,\"A gap in the record\",,,,\"Older operations");
     struct audit_filter older = whole_set;
     assert_int_equal(time_parse_rfc3339(time, &older.until_us, NULL), 0);
     EXPECT(markdown(*state, older), " 13 operations, 0 with", "!left out");
@@ -2347,6 +2359,31 @@ static void a_recovery_without_an_edit_and_a_second_cause_are_told(void **state)
            "!2 × ");
 }
 
+static void a_stall_that_outlasts_an_edit_has_one_row(void **state)
+{
+    static const char *const messages[] = {"db-1 is crash-looping: it waits 10s",
+                                           "db-1 is crash-looping: it waits 40s", "db-2 is not ready"};
+    for (size_t i = 0; i < ARRAY_SIZE(messages); i++) {
+        CLEANUP_FREE char *members =
+            xasprintf("\"reason\":\"Blocked\",\"message\":\"%s\",\"blocks\":true", messages[i]);
+        notice(*state, "stalled", "NeoSet", members);
+        pass(*state, 60);
+    }
+    EXPECT(sheet(*state, whole_set), "\"Stalled, Blocked: db-1 is crash-looping: it waits 10s", "!waits 40s",
+           "\"Stalled, Blocked: db-2 is not ready");
+}
+
+static void a_reconstruction_does_not_concern_a_neoset(void **state)
+{
+    struct audit_filter day = {.namespace = "prod", .since_us = now(*state) - 3600 * US_PER_S};
+    write_incident(*state);
+    pass(*state, 60);
+    reconstruct(*state, 1);
+    EXPECT(markdown(*state, day), "## db was ", "!recorded since",
+           "Nobody recorded StatefulSets in this time", "Nothing is known before");
+    EXPECT(sheet(*state, day), "Nobody recorded StatefulSets in this time");
+}
+
 static void a_stall_is_named_in_the_headline(void **state)
 {
     notice(*state, "stalled", "NeoSet", BLOCKER("Blocked"));
@@ -2601,6 +2638,8 @@ int main(void)
         TEST(a_rollout_is_named_by_the_image_that_it_changes),
         TEST(a_brief_full_outage_does_not_hide_a_long_partial_one),
         TEST(a_recovery_without_an_edit_and_a_second_cause_are_told),
+        TEST(a_stall_that_outlasts_an_edit_has_one_row),
+        TEST(a_reconstruction_does_not_concern_a_neoset),
         TEST(a_stall_is_named_in_the_headline),
         TEST(a_probe_that_returns_to_its_default_shows_that_value),
     };

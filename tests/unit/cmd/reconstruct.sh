@@ -69,7 +69,7 @@ is 'conclusions' '' "$(grep -oE 'down for|degraded|First:|Longest:|Ready replica
 gives 0 'Revision 2: .*ticket 7.*Revision 3: helm rolled back' \
     postmortem --reconstruct --for sts/web -n default -o markdown
 neoset-audit postmortem --reconstruct --for sts/db -n default --csv sheet.csv &>/dev/null
-is_like 'the sheet has the evidence' '*"Nobody recorded this time*OOMKilled*"evidence"*' "$(cat sheet.csv)"
+is_like 'the sheet has the evidence' '*"Nobody recorded StatefulSets in this time*OOMKilled*"evidence"*' "$(cat sheet.csv)"
 is 'and no outage' 0 "$(grep -c '"outage"' sheet.csv)"
 gives 0 'Evidence of quiet .*Nobody recorded.*quiet-0 . last change of Ready: to True' postmortem --reconstruct --for sts/quiet -n default -o markdown
 is 'words for a quiet time' '' "$(grep -oiE 'no incident|no outage|throughout|0 with|not running' <<<"$output")"

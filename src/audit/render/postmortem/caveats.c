@@ -17,12 +17,26 @@ static __attribute__((format(printf, 2, 3))) void say(struct review *review, con
 }
 
 /* For a time that is no gap of the journals themselves. */
-static __attribute__((format(printf, 4, 5))) void say_gap(struct review *review, int64_t since_us, int64_t until_us, const char *format, ...)
+static __attribute__((format(printf, 4, 5))) void say_gap(struct review *review, int64_t since_us,
+                                                          int64_t until_us, const char *format, ...)
 {
     CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     say(review, "%s", text);
     APPEND(review->blanks, review->blank_count,
-           (struct blank){MIN(since_us, until_us ?: INT64_MAX), until_us, review->caveats[review->caveat_count - 1]});
+           (struct blank){MIN(since_us, until_us ?: INT64_MAX), until_us,
+                          review->caveats[review->caveat_count - 1]});
+}
+
+/* When it was created. */
+static int64_t oldest_journal_us(const struct review *review)
+{
+    int64_t created_us = INT64_MAX;
+    for (size_t i = 0; i < review->audit->count; i++) {
+        const struct audit_journal *journal = &review->audit->journals[i];
+        if (!journal->is_implicit && audit_reads(review->audit, journal))
+            created_us = MIN(created_us, journal->meta->created_us);
+    }
+    return created_us;
 }
 
 /* A journal that is a copy knows nothing of later times. That matters only if the report asks for them. */
@@ -33,7 +47,7 @@ static void say_journals(struct review *review)
     if (review->gap_count > GAPS_SHOWN)
         say(review, "The journals also lack %s",
             phrase_count(review->gap_count - GAPS_SHOWN, "more time range").text);
-    int64_t created_us = INT64_MAX;
+    int64_t created_us = oldest_journal_us(review);
     bool is_live = false;
     for (size_t i = 0; i < review->audit->count; i++) {
         const struct journal_meta *meta = review->audit->journals[i].meta;
@@ -46,22 +60,24 @@ static void say_journals(struct review *review)
             audit_say(review->audit, "%s", review->caveats[review->caveat_count - 1]);
             continue;
         }
-        created_us = MIN(created_us, meta->created_us);
         is_live |= meta->lives || review->audit->journals[i].is_temporary;
         if (meta->notice)
             say(review, "Warning: %s", meta->notice);
     }
     const struct audit_filter *scope = &review->scope;
     int64_t earliest_us = scope->since_us ? scope->since_us : scope->until_us;
-    if (!review->is_about_operation && earliest_us && earliest_us < created_us && !review_has_past(review))
-        say_gap(review, earliest_us, created_us, "Nothing is known before %s, when the oldest journal was created",
-            phrase_date(review, created_us).text);
+    bool is_reconstructed = review_has_past(review) && !review_has_other_kinds(review);
+    if (!review->is_about_operation && earliest_us && earliest_us < created_us && !is_reconstructed)
+        say_gap(review, earliest_us, created_us,
+                "Nothing is known before %s, when the oldest journal was created",
+                phrase_date(review, created_us).text);
     bool asks_more = review->is_about_operation
                          ? review->focus->record.ended_us == 0
                          : scope->until_us == 0 || scope->until_us > review->known_until_us;
     if (asks_more && !is_live)
-        say_gap(review, review->known_until_us, 0, "Nothing is known after %s: the journal is a copy, or its writer is not running",
-            phrase_date(review, review->known_until_us).text);
+        say_gap(review, review->known_until_us, 0,
+                "Nothing is known after %s: the journal is a copy, or its writer is not running",
+                phrase_date(review, review->known_until_us).text);
 }
 
 /* Without a leader, nobody writes notes. The next leader sees only how things ended. */
@@ -137,7 +153,7 @@ static void say_operations(struct review *review)
         handed_over += str_equal(operation->record.outcome, OUTCOME_HANDED_OVER);
     }
     review->lacks_outages =
-        !is_watched || old + handed_over + review->gap_count > 0 ||
+        !is_watched || old + handed_over > 0 ||
         (review->focus && (review->focus->observed.is_found || review->focus->observed.lacks_start));
     if (old > 0)
         say(review,
@@ -159,10 +175,11 @@ static void say_operations(struct review *review)
         return;
     char cut[TIME_TEXT_SIZE];
     time_format_micros(review->cut_us, cut);
-    say_gap(review, review->cut_us, review->cut_us,
-        "Older operations are left out of this report, its totals and its CSV files, at the limit of %d "
-        "operations or %d steps. To see them, repeat the command with --until %s",
-        review_is_wide(review) ? REVIEW_WIDE_OPERATIONS_MAX : REVIEW_OPERATIONS_MAX, REVIEW_STEPS_MAX, cut);
+    say_gap(review, review->asked_since_us ?: oldest_journal_us(review), review->cut_us,
+            "Older operations are left out of this report, its totals and its CSV files, at the limit of %d "
+            "operations or %d steps. To see them, repeat the command with --until %s",
+            review_is_wide(review) ? REVIEW_WIDE_OPERATIONS_MAX : REVIEW_OPERATIONS_MAX, REVIEW_STEPS_MAX,
+            cut);
 }
 
 /* After `neosetctl adopt`, the pods' outages are in the other controller's journal. Here they would seem to
@@ -178,10 +195,10 @@ static void say_other_controllers(struct review *review)
             continue;
         shown++;
         say_gap(review, level->since_us, 0,
-            "Another controller took pods of %s at %s, and this report lacks their outages under it%s",
-            workload->owner, phrase_date(review, level->since_us).text,
-            owner_is_statefulset(workload->owner) ? ". If that is a NeoSet, add the controller's journal"
-                                                  : "");
+                "Another controller took pods of %s at %s, and this report lacks their outages under it%s",
+                workload->owner, phrase_date(review, level->since_us).text,
+                owner_is_statefulset(workload->owner) ? ". If that is a NeoSet, add the controller's journal"
+                                                      : "");
     }
 }
 

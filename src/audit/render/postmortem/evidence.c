@@ -314,9 +314,9 @@ void postmortem_evidence(struct document *document, const struct review *review)
     const struct reconstruction *past = &review->incidents.notes.past;
     document_note(
         document,
-        "Nobody recorded this time. This is what the cluster still showed at %s, %s%s. Kubernetes drops "
+        "Nobody recorded %sthis time. This is what the cluster still showed at %s, %s%s. Kubernetes drops "
         "Events, and none says that a pod is Ready, so this does not show how long a pod was down.",
-        phrase_date(review, past->until_us).text,
+        review_has_other_kinds(review) ? "StatefulSets in " : "", phrase_date(review, past->until_us).text,
         past->events_us ? "with Events back to " : "without any Events",
         past->events_us ? phrase_time(review, past->events_us).text : "");
     add_picture(document, review);

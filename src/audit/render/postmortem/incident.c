@@ -30,9 +30,7 @@ static size_t find_harms(const struct review *review, const struct incident *inc
                          struct harm ret[static HARM_KINDS])
 {
     const struct downtime *impact = &incident->impact;
-    bool lacks_outages = review->lacks_outages && !incident->workload;
-    for (size_t i = 0; !incident->workload && i < review->gap_count; i++)
-        lacks_outages |= gap_touches(&review->gaps[i], &incident->time);
+    bool lacks_outages = review_lacks_outages(review, incident->time.owner) && !incident->workload;
     enum bound bound =
         impact->bound | (incident->bound & BOUND_AT_LEAST) | (lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
     bool is_stalled = false;
@@ -120,8 +118,8 @@ static void add_harms(struct document *document, const struct review *review, co
         !(impact->bound & BOUND_AT_MOST) && (!incident->has_end || impact->bound == BOUND_EXACT);
     if (impact->replicas > 0 && impact->none_ready_us == 0 && is_count_proven)
         document_text(document, " · %d of %d pods Ready at worst", impact->fewest_ready, impact->replicas);
-    bool is_watched =
-        incident->workload || (!review->lacks_outages && str_starts_with(incident->time.owner, "NeoSet/"));
+    bool is_watched = incident->workload || (!review_lacks_outages(review, incident->time.owner) &&
+                                             str_starts_with(incident->time.owner, "NeoSet/"));
     /* A lost volume can be noticed just after its pod was down. */
     if (incident->impact.below_desired_us > 0 || incident->lost_volumes > 0)
         return;

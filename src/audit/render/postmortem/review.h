@@ -27,7 +27,8 @@ struct review {
     int64_t first_us, last_us; /* the part of the range in which something happened; 0 if nothing did */
     int64_t known_until_us;    /* now if a journal is in use, else the newest entry */
     int64_t cut_us;            /* operations that began before this were left out at a limit; else 0 */
-    bool lacks_outages;        /* they were not recorded for all or part of the scope */
+    int64_t asked_since_us;    /* the start of the scope, before such a limit moved it */
+    bool lacks_outages;        /* apart from the gaps; see review_lacks_outages() */
     bool lacks_components;     /* a controller that led in the range did not record them */
     bool is_about_operation, quotes_logs;
     struct whole_operation asked; /* if that is not an operation; the scope points into it */
@@ -92,7 +93,16 @@ static inline bool review_is_reconstructed(const struct review *review)
 {
     return review->audit->journals->is_temporary;
 }
-/* It shows a time that was reconstructed. */
+/* It has a NeoSet or a GitLabCore. */
+bool review_has_other_kinds(const struct review *review);
+/* A gap concerns this workload, or for NULL any. */
+bool review_has_gap(const struct review *review, const char *owner);
+/* The outages of this workload, or for NULL of any, were not recorded for all or part of the scope. */
+static inline bool review_lacks_outages(const struct review *review, const char *owner)
+{
+    return review->lacks_outages || review_has_gap(review, owner);
+}
+/* It shows a time that was reconstructed, which concerns only StatefulSets. */
 bool review_has_past(const struct review *review);
 /* None of its time was recorded. */
 bool review_is_all_past(const struct review *review);
@@ -158,7 +168,15 @@ size_t review_rank(const struct review *review, const struct whole_operation *op
 /* Whether the event belongs to what the summary describes. */
 bool review_is_of_focus(const struct review *review, const struct event *event);
 
+/* StatefulSets have gaps of their own, as without the permission to watch them. The controller's other gaps
+ * concern a GitLabCore as they do a NeoSet. owner: NULL for any workload. */
+static inline bool gap_may_hide(const struct gap *gap, const char *owner)
+{
+    return !gap->kind || !owner || str_equal(gap->kind, "StatefulSet") == owner_is_statefulset(owner);
+}
+
 static inline bool gap_touches(const struct gap *gap, const struct workload_time *time)
 {
-    return gap->since_us <= time->until_us && (gap->until_us ?: INT64_MAX) > time->since_us;
+    return gap_may_hide(gap, time->owner) && gap->since_us <= time->until_us &&
+           (gap->until_us ?: INT64_MAX) > time->since_us;
 }

@@ -303,8 +303,8 @@ static void add_statements(struct sorted_rows *rows, const struct review *review
     const struct reconstruction *past = &review->incidents.notes.past;
     int64_t since_us = review->statements.count > 0 ? review->statements.items->first_us : past->until_us;
     add_gap(rows, MIN(since_us, past->until_us), past->until_us,
-            "Nobody recorded this time. Its rows are what the cluster still showed, which does not say how "
-            "long a pod was down");
+            "Nobody recorded StatefulSets in this time. Their rows are what the cluster still showed, which "
+            "does not say how long a pod was down");
 }
 
 /* It has the page's headline, which says no more than the record proves. */
