@@ -11,20 +11,9 @@
 #include "volume/outdated.h"
 #include "volume/verify.h"
 
-#define LEAVING_POLL_US (100 * US_PER_MS)
+#define TERMINATING_POLL_US (100 * US_PER_MS)
 #define ADOPTION_POLL_US (250 * US_PER_MS)
 enum { NOTED_TEXT_MAX = 512 };
-
-/* --- the delete was not applied ------------------------------------------------------------------------- */
-
-static struct step_request *block_delete_step(const struct converge *converge)
-{
-    struct step_request *request =
-        converge_step(converge, STEP_PATCH, KUBE_STATEFULSET, converge->name, converge->object,
-                      xasprintf("StatefulSet %s patched to invalidate any in-flight delete", converge->name));
-    request->body = json_new_object();
-    return request;
-}
 
 /* --- terminating ---------------------------------------------------------------------------------------- */
 
@@ -60,7 +49,7 @@ void choose_terminating(struct converge *converge)
     }
     CLEANUP_FREE char *wait =
         finalizers_wait_text("StatefulSet", set, has_dependents, converge_server_us(converge));
-    if (converge->options.mode == CONVERGE_MODE_PLAN) {
+    if (converge->mode.only_plans) {
         converge_end(converge, ERROR_FAILED, STEAL(wait));
         return;
     }
@@ -70,7 +59,7 @@ void choose_terminating(struct converge *converge)
         converge_go(converge, CONVERGE_UPDATE_BACKUP);
         return;
     }
-    converge_wait(converge, LEAVING_POLL_US, STEAL(wait));
+    converge_wait(converge, TERMINATING_POLL_US, STEAL(wait));
 }
 
 /* A message that names the changed fields, with the value of numeric ones. The caller frees it. */
@@ -91,7 +80,7 @@ static char *noted_phrase(const struct converge *converge, const char *text)
                      *what ? what : "change reverted");
 }
 
-static struct step_request *update_backup_step(const struct converge *converge)
+struct step_request *update_backup_step(struct converge *converge)
 {
     CLEANUP_FREE char *text = backup_changes_text(converge->object, converge->snapshot->set);
     struct step_request *request =
@@ -114,19 +103,19 @@ static const char *backed_up_uid(const struct converge *converge)
 static bool choose_release(struct converge *converge)
 {
     converge->object = verify_find_dead_owner(converge->snapshot->pods, "StatefulSet", converge->name,
-                                              backed_up_uid(converge), &converge->owner_uid);
+                                              backed_up_uid(converge), &converge->recreation.owner_uid);
     if (converge->object)
         converge_go(converge, CONVERGE_RELEASE);
     return converge->object != NULL;
 }
 
-static struct step_request *release_step(const struct converge *converge)
+struct step_request *release_step(struct converge *converge)
 {
     const char *name = kube_object_name(converge->object);
     struct step_request *request =
         converge_step(converge, STEP_RELEASE, KUBE_POD, name, converge->object,
                       xasprintf("%s: removed the ownerReference to the deleted StatefulSet", name));
-    request->body = verify_release_patch(converge->owner_uid);
+    request->body = verify_release_patch(converge->recreation.owner_uid);
     return request;
 }
 
@@ -135,16 +124,15 @@ static void take_sizes_and_pods_from_backup(struct converge *converge)
     const cJSON *manifest = backup_manifest(converge->backup);
     /* A GitLabCore may have gone back to a smaller size while its resize was interrupted. The resize is
      * finished with the larger size, and the next reconcile decides about the smaller one. */
-    if (converge->has_manifest && converge->options.caller == CALLER_CONTROLLER &&
-        !converge->options.goal.recovers) {
+    if (converge->has_manifest && converge->mode.is_controller && !converge->options.goal.recovers) {
         recreate_raise_sizes(converge->desired, converge->snapshot->set ?: manifest);
         free(converge->sizes);
         converge->sizes = recreate_sizes_text(converge->desired);
     }
     if (!converge->sizes)
         converge->sizes = recreate_sizes_text(manifest);
-    if (!converge->pod_snapshot)
-        converge->pod_snapshot = backup_pods(converge->backup);
+    if (!converge->deletion.pods)
+        converge->deletion.pods = backup_pods(converge->backup);
 }
 
 /* Ends the run once the backup is deleted. Takes ownership of why. */
@@ -153,11 +141,12 @@ static void discard_backup(struct converge *converge, enum error_code code, char
     CLEANUP_FREE char *cause = why;
     if (choose_unmarking(converge) || choose_end_of_retention(converge))
         return;
-    free(converge->why);
-    converge->why = converge->loss ? xasprintf("%s; %s", converge->loss, cause) : STEAL(cause);
-    converge->code = code;
-    converge->is_complete = false;
-    converge->is_discarding = true;
+    free(converge->result.deferred);
+    converge->result.deferred =
+        converge->recreation.loss ? xasprintf("%s; %s", converge->recreation.loss, cause) : STEAL(cause);
+    converge->result.code = code;
+    converge->recreation.is_complete = false;
+    converge->recreation.is_discarding = true;
     converge->object = converge->backup;
     converge_go(converge, CONVERGE_DELETE_BACKUP);
 }
@@ -168,43 +157,41 @@ static void discard_backup(struct converge *converge, enum error_code code, char
 static void end_outdated(struct converge *converge)
 {
     const char *name = converge->name, *namespace = converge->namespace;
-    bool awaits_apply =
-        converge->has_manifest && converge->options.mode != CONVERGE_MODE_PLAN && !converge->went;
+    bool awaits_apply = converge->has_manifest && !converge->mode.only_plans && !converge->deletion.is_done;
     converge_end(converge, awaits_apply ? ERROR_NONE : ERROR_FAILED,
                  xasprintf("StatefulSet %s is absent, and is not recreated from the manifest backup of an "
                            "interrupted resize: %s. To get it back, %s your current manifest, or restore the "
                            "backup with `neosetctl continue -n %s --recreate %s`. To leave it deleted, run "
                            "`neosetctl continue -n %s --cancel %s`",
-                           name, converge->why_outdated, awaits_apply ? "you must now apply" : "apply",
-                           namespace, name, namespace, name));
+                           name, converge->recreation.why_outdated,
+                           awaits_apply ? "you must now apply" : "apply", namespace, name, namespace, name));
 }
 
 /* Returns true if the StatefulSet must not be recreated, because its backup is outdated. If the caller
  * applies a whole manifest next, that creates the StatefulSet, so the backup is discarded. */
 static bool choose_outdated(struct converge *converge)
 {
-    const struct converge_options *options = &converge->options;
     const struct converge_snapshot *snapshot = converge->snapshot;
-    if (options->mode == CONVERGE_MODE_RESTORE)
+    if (converge->mode.trusts_backup)
         return false;
-    CLEANUP_FREE char *before = STEAL(converge->why_outdated);
-    converge->why_outdated = backup_why_outdated(
+    CLEANUP_FREE char *before = STEAL(converge->recreation.why_outdated);
+    converge->recreation.why_outdated = backup_why_outdated(
         converge->backup, &(struct backup_remains){.pods = snapshot->pods,
                                                    .revisions = snapshot->revisions,
                                                    .gone_owners = snapshot->gone_owners,
-                                                   .is_our_delete = converge->owns_absence,
+                                                   .is_our_delete = converge->deletion.owns_absence,
                                                    .lacks_service = snapshot->service == SERVICE_ABSENT});
-    if (!converge->why_outdated)
+    if (!converge->recreation.why_outdated)
         return false;
     /* A backup counts as outdated only if two reads in a row say so. Another run may have recreated the
      * StatefulSet between our read of it and that of the pods, which then are no orphans. */
     if (!before)
-        converge_wait(converge, 0, NULL);
-    else if (options->other_changes != OTHER_CHANGES_LEFT && options->mode != CONVERGE_MODE_PLAN)
+        converge_read_again(converge);
+    else if (converge->options.other_changes != OTHER_CHANGES_LEFT && !converge->mode.only_plans)
         discard_backup(
             converge, ERROR_NONE,
             xasprintf("StatefulSet %s: the manifest backup of an interrupted resize was discarded: %s",
-                      converge->name, converge->why_outdated));
+                      converge->name, converge->recreation.why_outdated));
     else
         end_outdated(converge);
     return true;
@@ -215,8 +202,8 @@ void choose_deleted(struct converge *converge)
     if (!converge->backup) {
         if (converge->has_manifest)
             converge_decide(converge, converge->desired);
-        converge_end(converge, converge->went ? ERROR_FAILED : ERROR_NONE,
-                     converge->went
+        converge_end(converge, converge->deletion.is_done ? ERROR_FAILED : ERROR_NONE,
+                     converge->deletion.is_done
                          ? xasprintf("ALARM: StatefulSet %s is gone, and another client deleted its manifest "
                                      "backup. Reapply the manifest of StatefulSet %s with replicas set to "
                                      "its current number of pods",
@@ -229,7 +216,7 @@ void choose_deleted(struct converge *converge)
     take_sizes_and_pods_from_backup(converge);
     if (choose_outdated(converge))
         return;
-    if (converge->options.mode == CONVERGE_MODE_PLAN || converge->options.mode == CONVERGE_MODE_CANCEL)
+    if (converge->mode.only_plans || converge->mode.only_cleans_up)
         converge_end(converge, ERROR_FAILED,
                      xasprintf("StatefulSet %s was deleted by an unfinished resize: run `neosetctl continue "
                                "-n %s` to recreate it",
@@ -256,7 +243,7 @@ static void drop_gone_owners(cJSON *body, const cJSON *gone_owners)
         json_remove(json_get(body, "metadata"), "ownerReferences");
 }
 
-static struct step_request *recreation_step(struct converge *converge)
+struct step_request *recreate_step(struct converge *converge)
 {
     const char *missing = NULL;
     cJSON *body = recreate_body(converge->backup, converge->snapshot->revisions, &missing);
@@ -279,16 +266,34 @@ static struct step_request *recreation_step(struct converge *converge)
     return request;
 }
 
+void recreate_applied(struct converge *converge, int64_t)
+{
+    converge->recreation.is_done = true;
+    converge->recreation.is_finishing = true;
+    converge->deletion.owns_absence = false;
+    converge->deletion.lacks_set = false;
+    converge_read_again(converge);
+}
+
 /* --- recreated ------------------------------------------------------------------------------------------ */
 
-static struct step_request *delete_backup_step(const struct converge *converge)
+struct step_request *delete_backup_step(struct converge *converge)
 {
     return converge_step(converge, STEP_DELETE, KUBE_REVISION, kube_object_name(converge->object),
                          converge->object,
                          xasprintf("manifest backup %s deleted", kube_object_name(converge->object)));
 }
 
-static struct step_request *restore_template_step(const struct converge *converge)
+void delete_backup_applied(struct converge *converge, int64_t)
+{
+    converge->recreation.is_finishing = false;
+    if (converge->recreation.is_complete)
+        choose_done(converge);
+    else
+        converge_read_again(converge);
+}
+
+struct step_request *restore_template_step(struct converge *converge)
 {
     struct step_request *request = converge_step(
         converge, STEP_RESTORE_TEMPLATE, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
@@ -297,7 +302,7 @@ static struct step_request *restore_template_step(const struct converge *converg
     return request;
 }
 
-static struct step_request *managers_step(const struct converge *converge)
+struct step_request *restore_managers_step(struct converge *converge)
 {
     struct step_request *request = converge_step(
         converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
@@ -306,7 +311,7 @@ static struct step_request *managers_step(const struct converge *converge)
     return request;
 }
 
-static struct step_request *clean_step(const struct converge *converge)
+struct step_request *clean_step(struct converge *converge)
 {
     struct step_request *request = converge_step(
         converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
@@ -328,7 +333,7 @@ static const cJSON *find_unadopted_pod(const struct converge *converge)
     const char *uid = kube_object_uid(converge->snapshot->set);
     cJSON_ArrayForEach (pod, converge->snapshot->pods) {
         const char *name = kube_object_name(pod);
-        const cJSON *before = name ? json_get(converge->pod_snapshot, name) : NULL;
+        const cJSON *before = name ? json_get(converge->deletion.pods, name) : NULL;
         if (before && !kube_object_is_deleting(pod) &&
             str_equal(json_str(before, "uid"), kube_object_uid(pod)) &&
             !kube_object_is_controlled_by(pod, uid))
@@ -355,29 +360,6 @@ static char *not_adopted(const struct converge *converge)
     return NULL;
 }
 
-/* A PVC that was created from the old template during the resize and may still be expanded, or NULL. */
-static const struct volume_item *find_lagging(const struct converge *converge)
-{
-    const struct volume_items *lagging = &converge->decision.lagging;
-    for (size_t i = 0; i < lagging->count; i++)
-        if (!json_get(converge->refused_claims, lagging->items[i].name))
-            return &lagging->items[i];
-    return NULL;
-}
-
-static struct step_request *catch_up_step(const struct converge *converge)
-{
-    const struct volume_item *claim = find_lagging(converge);
-    ENSURE(claim);
-    struct step_request *request =
-        converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
-                      kube_object_find(converge->snapshot->claims, claim->name),
-                      xasprintf("PVC %s, smaller than its template: %s -> %s", claim->name,
-                                claim->from ? claim->from : "none", claim->to));
-    request->body = growth_patch(claim->to);
-    return request;
-}
-
 static void note_pod_comparison(struct converge *converge)
 {
     const char *uid = kube_object_uid(converge->snapshot->set);
@@ -386,7 +368,7 @@ static void note_pod_comparison(struct converge *converge)
     cJSON_ArrayForEach (pod, converge->snapshot->pods)
         if (kube_object_is_controlled_by(pod, uid) && !kube_object_is_deleting(pod))
             json_append_item(pods, json_copy(pod));
-    CLEANUP_FREE char *same = verify_compare(converge->pod_snapshot, pods);
+    CLEANUP_FREE char *same = verify_compare(converge->deletion.pods, pods);
     converge_note(converge, "%s", same);
 }
 
@@ -407,7 +389,7 @@ static char *lagging_text(const struct converge *converge)
     const char *first = NULL;
     int others = 0;
     for (size_t i = 0; i < lagging->count; i++) {
-        if (!json_get(converge->refused_claims, lagging->items[i].name))
+        if (!json_get(converge->expansion.refused, lagging->items[i].name))
             continue;
         others += first != NULL;
         first = first ? first : lagging->items[i].name;
@@ -416,14 +398,7 @@ static char *lagging_text(const struct converge *converge)
         return NULL;
     CLEANUP_FREE char *more = others > 0 ? xasprintf(" and %d more", others) : xstrdup("");
     return xasprintf("PVC %s%s cannot be expanded: %s", first, more,
-                     json_str(converge->refused_claims, first));
-}
-
-/* Whether the run must reach the new sizes. In the other modes it is enough that the StatefulSet exists
- * again. */
-static bool pursues_sizes(const struct converge *converge)
-{
-    return converge->options.mode == CONVERGE_MODE_RESIZE || converge->options.mode == CONVERGE_MODE_RESTORE;
+                     json_str(converge->expansion.refused, first));
 }
 
 /* A PVC is still too small and cannot be expanded. The run then fails and keeps the backup, which tells the
@@ -434,7 +409,7 @@ static bool is_refused_lagging(struct converge *converge)
     CLEANUP_FREE char *text = lagging_text(converge);
     if (!text)
         return false;
-    if (!pursues_sizes(converge)) {
+    if (!converge->mode.pursues_sizes) {
         converge_note(converge, "%s", text);
         return false;
     }
@@ -470,15 +445,8 @@ static void choose_completing(struct converge *converge)
     const cJSON *backup = converge->backup;
     if (choose_restoring(converge) || choose_release(converge))
         return;
-    const struct volume_item *lagging =
-        converge->options.mode == CONVERGE_MODE_CANCEL ? NULL : find_lagging(converge);
-    while (lagging && yields_lagging(converge, lagging))
-        lagging = find_lagging(converge);
-    if (lagging && kube_object_find(converge->snapshot->claims, lagging->name)) {
-        converge->object = kube_object_find(converge->snapshot->claims, lagging->name);
-        converge_go(converge, CONVERGE_CATCH_UP);
+    if (!converge->mode.only_cleans_up && choose_catch_up(converge))
         return;
-    }
     char *phrase = not_adopted(converge);
     if (phrase) {
         converge_wait(converge, ADOPTION_POLL_US, phrase);
@@ -487,7 +455,7 @@ static void choose_completing(struct converge *converge)
     if (choose_unmarking(converge) || choose_end_of_retention(converge) || is_refused_lagging(converge))
         return;
     note_pod_comparison(converge);
-    converge->is_complete = is_all_that_is_wanted(converge);
+    converge->recreation.is_complete = is_all_that_is_wanted(converge);
     converge->object = backup;
     converge_go(converge, CONVERGE_DELETE_BACKUP);
 }
@@ -501,7 +469,7 @@ static void start_over(struct converge *converge)
      * sizes for that one, unless this run has a manifest. */
     bool is_another =
         !converge->has_manifest && backup_has_lost_pods(converge->backup, converge->snapshot->pods);
-    if (!pursues_sizes(converge) || is_another) {
+    if (!converge->mode.pursues_sizes || is_another) {
         discard_backup(
             converge, ERROR_NONE,
             xasprintf("another client recreated StatefulSet %s with the old sizes; leaving it unchanged",
@@ -509,8 +477,8 @@ static void start_over(struct converge *converge)
         return;
     }
     CLEANUP_FREE char *owner = converge_owner_text(converge);
-    converge->has_given_up = owner || ++converge->restarts > RESTARTS_MAX;
-    if (converge->has_given_up) {
+    converge->result.has_given_up = owner || ++converge->retries.restarts > RESTARTS_MAX;
+    if (converge->result.has_given_up) {
         discard_backup(
             converge, ERROR_FAILED,
             owner ? xasprintf("StatefulSet %s was recreated with the old sizes, and %s owns it: set the size "
@@ -521,8 +489,8 @@ static void start_over(struct converge *converge)
                               converge->name, RESTARTS_MAX, kube_object_uid(converge->snapshot->set)));
         return;
     }
-    json_delete(converge->safeguarded);
-    converge->safeguarded = json_new_object();
+    json_delete(converge->safeguards.patches);
+    converge->safeguards.patches = json_new_object();
     if (!converge->has_manifest && !converge->wanted_sizes)
         converge->wanted_sizes = recreate_sizes_text(backup_manifest(converge->backup));
     converge->object = converge->backup;
@@ -532,7 +500,7 @@ static void start_over(struct converge *converge)
 void choose_after(struct converge *converge)
 {
     take_sizes_and_pods_from_backup(converge);
-    if (converge->options.mode == CONVERGE_MODE_PLAN) {
+    if (converge->mode.only_plans) {
         converge_end(
             converge, ERROR_FAILED,
             xasprintf(
@@ -540,13 +508,14 @@ void choose_after(struct converge *converge)
                 converge->name, converge->namespace));
         return;
     }
-    if (!converge->loss)
-        converge->loss = loss_describe(&(struct loss_input){.set = converge->snapshot->set,
-                                                            .backup = converge->backup,
-                                                            .pods = converge->snapshot->pods,
-                                                            .claims = converge->snapshot->claims,
-                                                            .revisions = converge->snapshot->revisions,
-                                                            .is_just_created = converge->was_made});
+    if (!converge->recreation.loss)
+        converge->recreation.loss =
+            loss_describe(&(struct loss_input){.set = converge->snapshot->set,
+                                               .backup = converge->backup,
+                                               .pods = converge->snapshot->pods,
+                                               .claims = converge->snapshot->claims,
+                                               .revisions = converge->snapshot->revisions,
+                                               .is_just_created = converge->recreation.is_done});
     /* A resize created this StatefulSet, possibly from an older backup if its create was delayed. Whatever
      * its sizes, finish restoring it before any backup is deleted. */
     if (kube_object_annotation(converge->snapshot->set, STEP_ANNOTATION) && choose_restoring(converge))
@@ -561,30 +530,5 @@ void choose_after(struct converge *converge)
         start_over(converge);
     } else {
         discard_backup(converge, ERROR_FAILED, volume_decision_text(decision));
-    }
-}
-
-struct step_request *step_after(struct converge *converge)
-{
-    switch (converge->stage) {
-    case CONVERGE_BLOCK_DELETE:
-        return block_delete_step(converge);
-    case CONVERGE_CLEAN:
-        return clean_step(converge);
-    case CONVERGE_UPDATE_BACKUP:
-        return update_backup_step(converge);
-    case CONVERGE_RELEASE:
-        return release_step(converge);
-    case CONVERGE_RECREATE:
-        return recreation_step(converge);
-    case CONVERGE_RESTORE_TEMPLATE:
-        return restore_template_step(converge);
-    case CONVERGE_RESTORE_MANAGERS:
-        return managers_step(converge);
-    case CONVERGE_CATCH_UP:
-        return catch_up_step(converge);
-    default:
-        ENSURE(converge->stage == CONVERGE_DELETE_BACKUP);
-        return delete_backup_step(converge);
     }
 }

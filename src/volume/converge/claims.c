@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The PVCs of a resize: dry-runs each expansion, and patches the PVCs. */
+ * The stages that expand PVCs: a dry run of each, the patches, and after the recreation a patch of any PVC
+ * that was created in the meantime. */
 #include "volume/converge/internal.h"
 
 #include "kube/response.h"
@@ -9,13 +10,15 @@
 
 static const struct volume_item *claim_now(const struct converge *converge)
 {
-    ENSURE(converge->claim < converge->decision.claims.count);
-    return &converge->decision.claims.items[converge->claim];
+    ENSURE(converge->expansion.index < converge->decision.claims.count);
+    return &converge->decision.claims.items[converge->expansion.index];
 }
+
+/* --- CHECK_CLAIM ---------------------------------------------------------------------------------------- */
 
 static bool has_passed_dry_run(const struct converge *converge, const struct volume_item *claim)
 {
-    return str_equal(json_str(converge->checked, claim->name), claim->to);
+    return str_equal(json_str(converge->claim_check.passed, claim->name), claim->to);
 }
 
 size_t next_to_check(const struct converge *converge, size_t first)
@@ -36,18 +39,18 @@ static char *one_byte_more(const struct volume_item *claim)
     return quantity_exact_text(&more);
 }
 
-/* A 403 for the new size (check_step 0) does not tell its cause. Dry runs with the current size (1) and with
- * one byte more (2) tell RBAC, the StorageClass and a quota apart. */
-void build_claim_check(struct converge *converge, struct unjournaled_request *ret)
+struct unjournaled_request check_claim_request(struct converge *converge)
 {
     const struct volume_item *claim = claim_now(converge);
-    CLEANUP_FREE char *more = converge->check_step == 2 ? one_byte_more(claim) : NULL;
-    const char *size = more ? more : converge->check_step == 1 && claim->from ? claim->from : claim->to;
-    cJSON *body = growth_patch(size);
+    enum tried_size tried = converge->claim_check.size;
+    CLEANUP_FREE char *more = tried == TRY_BYTE_MORE ? one_byte_more(claim) : NULL;
+    const char *size = tried == TRY_SAME_SIZE && claim->from ? claim->from : claim->to;
+    cJSON *body = growth_patch(more ?: size);
     if (claim->uid)
         json_set_str(json_ensure_object(body, "metadata"), "uid", claim->uid);
-    converge_ask(converge, ret, "PATCH", claim->name, KUBE_MERGE, body);
-    ret->resource = KUBE_CLAIM;
+    struct unjournaled_request request = converge_dry_run(converge, "PATCH", claim->name, KUBE_MERGE, body);
+    request.resource = KUBE_CLAIM;
+    return request;
 }
 
 const char *quota_advice(const struct converge *converge)
@@ -68,9 +71,9 @@ static void take_rejected_dry_run(struct converge *converge, enum claim_check_ve
 {
     /* This patch would only lower a mistyped request, which Kubernetes before 1.32 refuses. The resize does
      * not fail for that, but is decided again without the correction. */
-    if (converge->claim < converge->lowered) {
-        converge->cannot_lower = true;
-        converge_wait(converge, 0, NULL);
+    if (converge->expansion.index < converge->expansion.lowered) {
+        converge->expansion.cannot_lower = true;
+        converge_read_again(converge);
         return;
     }
     const struct volume_item *claim = claim_now(converge);
@@ -78,8 +81,8 @@ static void take_rejected_dry_run(struct converge *converge, enum claim_check_ve
     bool exceeds_quota = words && strstr(words, "exceeded quota");
     if (converge->options.goal.only_expands && !exceeds_quota && verdict != CLAIM_CHECK_PERMISSION) {
         CLEANUP_FREE char *problem = xasprintf("%s: %s", claim_check_text(verdict), words);
-        json_set_str(converge->refused_claims, claim->name, problem);
-        converge_wait(converge, 0, NULL);
+        json_set_str(converge->expansion.refused, claim->name, problem);
+        converge_read_again(converge);
         return;
     }
     enum error_code code = verdict == CLAIM_CHECK_PERMISSION ? ERROR_FORBIDDEN
@@ -98,37 +101,39 @@ static void take_rejected_dry_run(struct converge *converge, enum claim_check_ve
  * PVC. */
 static void take_passed_dry_run(struct converge *converge)
 {
-    json_set_str(converge->checked, claim_now(converge)->name, claim_now(converge)->to);
-    converge->claim = next_to_check(converge, converge->claim + 1);
-    if (converge->claim == converge->decision.claims.count)
+    json_set_str(converge->claim_check.passed, claim_now(converge)->name, claim_now(converge)->to);
+    converge->expansion.index = next_to_check(converge, converge->expansion.index + 1);
+    if (converge->expansion.index == converge->decision.claims.count)
         choose_expansion(converge);
 }
 
-void take_claim_check(struct converge *converge, const struct kube_answer *answer)
+void check_claim_response(struct converge *converge, const struct kube_answer *answer, int64_t)
 {
     enum claim_check_verdict verdict = claim_check_result(answer);
     if (verdict == CLAIM_CHECK_LATER) {
-        converge_ask_later(converge, answer);
-    } else if (converge->check_step == 1) {
-        converge->check_same = answer->http;
-        converge->check_step = 2;
-    } else if (converge->check_step == 2) {
-        take_rejected_dry_run(
-            converge,
-            claim_check_why(converge->check_same, answer->http, converge->snapshot->classes != NULL),
-            converge->check_message);
+        converge_retry_dry_run(converge, answer);
+    } else if (converge->claim_check.size == TRY_SAME_SIZE) {
+        converge->claim_check.same_size_http = answer->http;
+        converge->claim_check.size = TRY_BYTE_MORE;
+    } else if (converge->claim_check.size == TRY_BYTE_MORE) {
+        take_rejected_dry_run(converge,
+                              claim_check_why(converge->claim_check.same_size_http, answer->http,
+                                              converge->snapshot->classes != NULL),
+                              converge->claim_check.rejection);
     } else if (verdict == CLAIM_CHECK_REFUSED) {
-        str_replace(&converge->check_message, answer->summary);
-        converge->check_step = 1;
+        str_replace(&converge->claim_check.rejection, answer->summary);
+        converge->claim_check.size = TRY_SAME_SIZE;
     } else if (verdict == CLAIM_CHECK_PASSED) {
         take_passed_dry_run(converge);
-    } else if (verdict == CLAIM_CHECK_CONFLICT && ++converge->conflicts < CONFLICTS_MAX) {
-        converge_wait(converge, 0, NULL);
+    } else if (verdict == CLAIM_CHECK_CONFLICT && ++converge->retries.conflicts < CONFLICTS_MAX) {
+        converge_read_again(converge);
     } else {
         CLEANUP_FREE char *words = converge_explanation(converge, answer);
         take_rejected_dry_run(converge, verdict, words);
     }
 }
+
+/* --- EXPAND --------------------------------------------------------------------------------------------- */
 
 char *claim_sizes_before(const struct converge *converge, const struct volume_items *claims)
 {
@@ -147,16 +152,16 @@ char *claim_sizes_before(const struct converge *converge, const struct volume_it
     return xasprintf("%s (uid %s)", sizes, kube_object_uid(live));
 }
 
-static void note_raised(struct converge *converge, const char *claim, const char *uid)
+static void note_patched(struct converge *converge, const char *claim, const char *uid)
 {
-    json_set_str(converge->raised, claim, uid ? uid : "");
+    json_set_str(converge->expansion.patched, claim, uid ? uid : "");
 }
 
 /* Whether this run patched the PVC and another client then changed its request. Patching it again would start
  * an endless fight. */
 static bool is_contested(const struct converge *converge, const struct volume_item *claim)
 {
-    const char *raised = json_str(converge->raised, claim->name);
+    const char *raised = json_str(converge->expansion.patched, claim->name);
     return raised && str_equal(raised, claim->uid ? claim->uid : "");
 }
 
@@ -183,47 +188,38 @@ void refuse_contested(struct converge *converge, const struct volume_item *claim
                            converge->subject, claim->name, text, unchanged, converge_rerun_text(converge)));
 }
 
-bool yields_lagging(struct converge *converge, const struct volume_item *claim)
+struct step_request *expand_step(struct converge *converge)
 {
-    if (!is_contested(converge, claim))
-        return false;
-    CLEANUP_FREE char *text = contested_text(claim);
-    json_set_str(converge->refused_claims, claim->name, text);
-    return true;
-}
-
-void caught_up(struct converge *converge)
-{
-    converge->grown++;
-    note_raised(converge, kube_object_name(converge->object), kube_object_uid(converge->object));
+    const struct volume_item *claim = claim_now(converge);
+    struct step_request *request = converge_step(
+        converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
+        kube_object_find(converge->snapshot->claims, claim->name),
+        xasprintf("PVC %s: %s -> %s", claim->name, claim->from ? claim->from : "none", claim->to));
+    free(request->fingerprint);
+    request->fingerprint = xasprintf("grow %s", claim->to);
+    request->body = growth_patch(claim->to);
+    return request;
 }
 
 /* PVCs are patched one at a time. After the first of a StorageClass, the run waits for the storage driver's
  * response, so that an infeasible size is requested for one PVC and not for all. */
-void claim_expanded(struct converge *converge)
+void expand_applied(struct converge *converge, int64_t)
 {
     const struct volume_item *claim = claim_now(converge);
-    converge->grown++;
-    note_raised(converge, claim->name, claim->uid);
+    converge->expansion.patch_count++;
+    note_patched(converge, claim->name, claim->uid);
     const char *class = claim->class ? claim->class : "";
-    if (!json_get(converge->answered, class)) {
-        await_answer(converge, claim->name, class);
-        converge_wait(converge, 0, NULL);
-    } else if (++converge->claim == converge->decision.claims.count) {
-        converge_wait(converge, 0, NULL);
+    if (!json_get(converge->claim_wait.responded, class)) {
+        await_first_response(converge, claim->name, class);
+        converge_read_again(converge);
+    } else if (++converge->expansion.index == converge->decision.claims.count) {
+        converge_read_again(converge);
     }
 }
 
 /* Each dry run can pass although the PVCs together exceed a ResourceQuota. */
-void claim_rejected(struct converge *converge, const struct converge_outcome *outcome)
+void expand_rejected(struct converge *converge, const char *words)
 {
-    const char *words = outcome->summary ? outcome->summary : "";
-    if (converge->stage == CONVERGE_CATCH_UP) {
-        const char *name = kube_object_name(converge->object);
-        json_set_str(converge->refused_claims, name, words);
-        converge_wait(converge, 0, NULL);
-        return;
-    }
     const struct volume_item *claim = claim_now(converge);
     CLEANUP_FREE char *unchanged = unchanged_text(converge);
     const char *causes = kube_is_admission_denial(words)
@@ -237,15 +233,63 @@ void claim_rejected(struct converge *converge, const struct converge_outcome *ou
                            words, causes, unchanged, converge_rerun_text(converge)));
 }
 
-struct step_request *expand_step(const struct converge *converge)
+/* --- CATCH_UP ------------------------------------------------------------------------------------------- */
+
+/* A PVC that was created from the old template during the resize and may still be expanded, or NULL. */
+static const struct volume_item *find_lagging(const struct converge *converge)
 {
-    const struct volume_item *claim = claim_now(converge);
-    struct step_request *request = converge_step(
-        converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
-        kube_object_find(converge->snapshot->claims, claim->name),
-        xasprintf("PVC %s: %s -> %s", claim->name, claim->from ? claim->from : "none", claim->to));
-    free(request->fingerprint);
-    request->fingerprint = xasprintf("grow %s", claim->to);
+    const struct volume_items *lagging = &converge->decision.lagging;
+    for (size_t i = 0; i < lagging->count; i++)
+        if (!json_get(converge->expansion.refused, lagging->items[i].name))
+            return &lagging->items[i];
+    return NULL;
+}
+
+/* Whether another client has changed the request again. The PVC is then skipped, and reported at the end. */
+static bool yields_lagging(struct converge *converge, const struct volume_item *claim)
+{
+    if (!is_contested(converge, claim))
+        return false;
+    CLEANUP_FREE char *text = contested_text(claim);
+    json_set_str(converge->expansion.refused, claim->name, text);
+    return true;
+}
+
+bool choose_catch_up(struct converge *converge)
+{
+    const struct volume_item *lagging = find_lagging(converge);
+    while (lagging && yields_lagging(converge, lagging))
+        lagging = find_lagging(converge);
+    const cJSON *claim = lagging ? kube_object_find(converge->snapshot->claims, lagging->name) : NULL;
+    if (!claim)
+        return false;
+    converge->object = claim;
+    converge_go(converge, CONVERGE_CATCH_UP);
+    return true;
+}
+
+struct step_request *catch_up_step(struct converge *converge)
+{
+    const struct volume_item *claim = find_lagging(converge);
+    ENSURE(claim);
+    struct step_request *request =
+        converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
+                      kube_object_find(converge->snapshot->claims, claim->name),
+                      xasprintf("PVC %s, smaller than its template: %s -> %s", claim->name,
+                                claim->from ? claim->from : "none", claim->to));
     request->body = growth_patch(claim->to);
     return request;
+}
+
+void catch_up_applied(struct converge *converge, int64_t)
+{
+    converge->expansion.patch_count++;
+    note_patched(converge, kube_object_name(converge->object), kube_object_uid(converge->object));
+    converge_read_again(converge);
+}
+
+void catch_up_rejected(struct converge *converge, const char *words)
+{
+    json_set_str(converge->expansion.refused, kube_object_name(converge->object), words);
+    converge_read_again(converge);
 }

@@ -308,7 +308,7 @@ static void take_turn(struct drive *drive)
         unjournaled_write(drive->unjournaled, &turn.ask, answered, drive);
         return;
     case CONVERGE_NEXT_STEP:
-        if (turn.stage == CONVERGE_EXPAND && converge_mode_is_declared(drive->options.converge.mode))
+        if (turn.stage == CONVERGE_EXPAND && drive->mode.is_declared)
             confirm_step(drive, turn.step);
         else
             take_step(drive, turn.step);
@@ -331,6 +331,7 @@ struct drive *drive_start(const struct drive_options *options)
     PRE(options->gateway || options->needs_gateway);
     struct drive *drive = xcalloc(1, sizeof(*drive));
     drive->options = *options;
+    drive->mode = converge_traits_of(&options->converge);
     drive->lists_all = !options->has_statefulset;
     drive->unjournaled = unjournaled_make(&(struct unjournaled_options){.env = options->env,
                                                                         .client = options->client,

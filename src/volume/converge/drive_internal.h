@@ -28,6 +28,7 @@ enum snapshot_part {
 
 struct drive {
     struct drive_options options;
+    struct converge_traits mode;
     struct unjournaled *unjournaled;
     struct converge *converge; /* NULL until the first read */
     struct env_timer *timer;

@@ -16,7 +16,7 @@ static const struct {
     const char *method;
     enum kube_resource resource;
     const char *permission;
-} rights[] = {
+} permissions[] = {
     {"POST", KUBE_REVISION, "create controllerrevisions.apps"},
     {"PATCH", KUBE_REVISION, "patch controllerrevisions.apps"},
     {"DELETE", KUBE_REVISION, "delete controllerrevisions.apps"},
@@ -27,22 +27,22 @@ static const struct {
 
 bool has_permissions_to_check(const struct converge *converge)
 {
-    size_t count = ARRAY_SIZE(rights) - (converge->has_manifest ? 1 : 0);
-    return converge->decision.recreate && converge->right < count;
+    size_t count = ARRAY_SIZE(permissions) - (converge->has_manifest ? 1 : 0);
+    return converge->decision.recreate && converge->checks.permission < count;
 }
 
 const char *permission_name(const struct converge *converge)
 {
-    return rights[converge->right].permission;
+    return permissions[converge->checks.permission].permission;
 }
 
 static cJSON *body_of(const struct converge *converge)
 {
-    const char *method = rights[converge->right].method;
+    const char *method = permissions[converge->checks.permission].method;
     if (strcmp(method, "POST") == 0)
-        return backup_object(converge->manifest);
+        return backup_object(converge->checks.manifest);
     if (strcmp(method, "DELETE") == 0)
-        return preconditions_orphan_delete(converge->check_uid, converge->check_version, true);
+        return preconditions_orphan_delete(converge->checks.uid, converge->checks.version, true);
     return json_new_object();
 }
 
@@ -52,22 +52,24 @@ static char *name_of(const struct converge *converge, enum kube_resource resourc
     if (resource == KUBE_STATEFULSET)
         return xstrdup(converge->name);
     if (resource == KUBE_REVISION)
-        return backup_name(converge->manifest);
-    int64_t start = json_int64_or(json_path(converge->manifest, "spec", "ordinals", NULL), "start", 0);
+        return backup_name(converge->checks.manifest);
+    int64_t start = json_int64_or(json_path(converge->checks.manifest, "spec", "ordinals", NULL), "start", 0);
     return xasprintf("%s-%" PRId64, converge->name, start);
 }
 
-void build_permission_check(struct converge *converge, struct unjournaled_request *ret)
+struct unjournaled_request check_rbac_request(struct converge *converge)
 {
-    const char *method = rights[converge->right].method;
-    enum kube_resource resource = rights[converge->right].resource;
+    const char *method = permissions[converge->checks.permission].method;
+    enum kube_resource resource = permissions[converge->checks.permission].resource;
     bool is_patch = strcmp(method, "PATCH") == 0;
     CLEANUP_FREE char *name = name_of(converge, resource);
-    converge_ask(converge, ret, method, strcmp(method, "POST") == 0 ? NULL : name,
-                 is_patch ? KUBE_MERGE : KUBE_JSON, body_of(converge));
-    ret->resource = resource;
+    struct unjournaled_request request =
+        converge_dry_run(converge, method, strcmp(method, "POST") == 0 ? NULL : name,
+                         is_patch ? KUBE_MERGE : KUBE_JSON, body_of(converge));
+    request.resource = resource;
     if (strcmp(method, "DELETE") == 0)
-        ret->kind = UNJOURNALED_DRY_DELETE;
+        request.kind = UNJOURNALED_DRY_DELETE;
+    return request;
 }
 
 /* Authorization runs before admission, so a webhook's denial shows that RBAC allows the request. */
@@ -84,9 +86,9 @@ static bool is_about_the_pod(const struct kube_answer *answer)
            kube_is_admission_denial(answer->message);
 }
 
-enum check_verdict permission_check_result(const struct converge *converge, const struct kube_answer *answer)
+static enum check_verdict judge_permission(const struct converge *converge, const struct kube_answer *answer)
 {
-    bool is_pod = rights[converge->right].resource == KUBE_POD;
+    bool is_pod = permissions[converge->checks.permission].resource == KUBE_POD;
     /* If a webhook for pods is down, the PVCs are still expanded, because a disk may be full. pod_dry_run.c
      * meets that webhook again before the StatefulSet is deleted. */
     if (is_pod && kube_is_webhook_failure(answer))
@@ -94,4 +96,12 @@ enum check_verdict permission_check_result(const struct converge *converge, cons
     bool is_allowed = answer->outcome == KUBE_REFUSED &&
                       (answer->http == 404 || answer->http == 409 || (is_pod && is_about_the_pod(answer)));
     return is_allowed ? CHECK_PASSED : check_apply(answer);
+}
+
+void check_rbac_response(struct converge *converge, const struct kube_answer *answer, int64_t)
+{
+    if (!check_passes(converge, judge_permission(converge, answer), answer))
+        return;
+    converge->checks.permission++;
+    continue_first_checks(converge);
 }

@@ -29,12 +29,12 @@ static int compare_ages(const void *a, const void *b)
 static void queue_pods(struct converge *converge)
 {
     const cJSON *pods = converge->snapshot->pods, *pod = NULL;
-    struct pod_queue *queue = &converge->unchecked_pods;
+    struct pod_queue *queue = &converge->pod_check.queue;
     free(queue->items);
     *queue =
         (struct pod_queue){.items = xcalloc((size_t)cJSON_GetArraySize(pods) + 1, sizeof(*queue->items))};
     cJSON_ArrayForEach (pod, pods) {
-        if (!orphan_check_is_due(converge->snapshot->set, pod, converge->passed_pods))
+        if (!orphan_check_is_due(converge->snapshot->set, pod, converge->pod_check.passed))
             continue;
         queue->items[queue->count] = (struct queued_pod){pod, kube_object_created_us(pod), queue->count};
         queue->count++;
@@ -44,9 +44,9 @@ static void queue_pods(struct converge *converge)
 
 static const cJSON *oldest_unchecked_pod(struct converge *converge)
 {
-    bool is_out_of_time = converge->pod_passed_boot_us - converge->round_boot_us >= ROUND_US;
-    struct pod_queue *queue = &converge->unchecked_pods;
-    if (!queue->items || !converge->passed_pods)
+    bool is_out_of_time = converge->pod_check.passed_boot_us - converge->pod_check.round_boot_us >= ROUND_US;
+    struct pod_queue *queue = &converge->pod_check.queue;
+    if (!queue->items || !converge->pod_check.passed)
         queue_pods(converge);
     for (; queue->next < queue->count; queue->next++) {
         const cJSON *pod = queue->items[queue->next].pod;
@@ -60,8 +60,8 @@ static const cJSON *oldest_unchecked_pod(struct converge *converge)
 
 bool choose_pod_check(struct converge *converge)
 {
-    if (!converge->passed_pods)
-        converge->round_boot_us = converge->snapshot->boot_us;
+    if (!converge->pod_check.passed)
+        converge->pod_check.round_boot_us = converge->snapshot->boot_us;
     const cJSON *pod = oldest_unchecked_pod(converge);
     if (!pod)
         return false;
@@ -70,35 +70,39 @@ bool choose_pod_check(struct converge *converge)
     return true;
 }
 
+struct unjournaled_request check_pod_request(struct converge *converge)
+{
+    return orphan_check_request(converge->object);
+}
+
 static void refuse(struct converge *converge, enum orphan_verdict verdict, const struct kube_answer *response)
 {
     CLEANUP_FREE char *rejection = converge_explanation(converge, response);
     CLEANUP_FREE char *why =
         orphan_check_refusal(converge->snapshot->set, converge->object, verdict, rejection);
     CLEANUP_FREE char *advice = advice_without_recreation(converge);
-    converge->has_failed_pod_check = true;
+    converge->pod_check.has_failed = true;
     end_after_retention(converge, ERROR_REFUSED,
                         xasprintf("StatefulSet %s cannot be recreated. %s%s", converge->name, why, advice));
 }
 
 static void warn_of_override(struct converge *converge, const struct kube_answer *response)
 {
-    if (converge->options.caller == CALLER_CONTROLLER)
+    if (converge->mode.is_controller)
         return;
     CLEANUP_FREE char *rejection = converge_explanation(converge, response);
     converge_warn(converge, CONVERGE_CHECK_POD,
                   orphan_check_warning(converge->snapshot->set, converge->object, rejection));
 }
 
-void take_pod_check(struct converge *converge, const struct kube_answer *response, int64_t boot_us)
+void check_pod_response(struct converge *converge, const struct kube_answer *response, int64_t boot_us)
 {
-    enum orphan_purpose purpose =
-        converge_mode_is_declared(converge->options.mode) ? ORPHAN_FOR_DECLARED_SIZES : ORPHAN_FOR_RESIZE;
+    enum orphan_purpose purpose = converge->mode.is_declared ? ORPHAN_FOR_DECLARED_SIZES : ORPHAN_FOR_RESIZE;
     enum orphan_verdict verdict =
         orphan_check_verdict(purpose, converge->snapshot->set, converge->object, response);
     if (verdict == ORPHAN_LATER) {
-        converge_ask_later(converge, response);
-        converge->has_failed_pod_check = converge_has_ended(converge) && kube_is_webhook_failure(response);
+        converge_retry_dry_run(converge, response);
+        converge->pod_check.has_failed = converge_has_ended(converge) && kube_is_webhook_failure(response);
         return;
     }
     if (verdict == ORPHAN_OVERRIDDEN) {
@@ -107,12 +111,12 @@ void take_pod_check(struct converge *converge, const struct kube_answer *respons
         refuse(converge, verdict, response);
         return;
     }
-    converge->later = 0;
-    converge->pod_passed_boot_us = boot_us;
-    converge->passed_pods = converge->passed_pods ?: json_new_object();
-    json_add_bool(converge->passed_pods, kube_object_uid(converge->object), true);
-    converge->unchecked_pods.next++;
-    if (str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set)))
+    converge->retries.transient = 0;
+    converge->pod_check.passed_boot_us = boot_us;
+    converge->pod_check.passed = converge->pod_check.passed ?: json_new_object();
+    json_add_bool(converge->pod_check.passed, kube_object_uid(converge->object), true);
+    converge->pod_check.queue.next++;
+    if (str_equal(converge->checks.passed_uid, kube_object_uid(converge->snapshot->set)))
         choose_delete(converge);
     else
         finish_first_checks(converge);

@@ -73,14 +73,14 @@ static struct readiness read_readiness(const struct converge *converge)
 /* Whether the user's apply would change this member of the spec; with NULL, any. */
 static bool apply_changes(const struct converge *converge, const char *key)
 {
-    const cJSON *applied = converge->applied_spec, *live = json_get(converge->snapshot->set, "spec");
+    const cJSON *applied = converge->checks.applied_spec, *live = json_get(converge->snapshot->set, "spec");
     return applied &&
            !(key ? json_equal(json_get(applied, key), json_get(live, key)) : json_equal(applied, live));
 }
 
 static void end_for_apply(struct converge *converge)
 {
-    converge->needs_apply = true;
+    converge->pod_wait.needs_apply = true;
     converge_end(converge, ERROR_CANCELLED,
                  xasprintf("StatefulSet %s: not all pods are ready, so its other changes are applied first",
                            converge->name));
@@ -147,9 +147,9 @@ static void wait_for_ready(struct converge *converge, const char *phrase)
                                     : ""));
         return;
     }
-    if (converge->unready_boot_us == 0)
-        converge->unready_boot_us = now_us;
-    int64_t left_us = converge->unready_boot_us + HEAL_US - now_us;
+    if (converge->pod_wait.unready_boot_us == 0)
+        converge->pod_wait.unready_boot_us = now_us;
+    int64_t left_us = converge->pod_wait.unready_boot_us + HEAL_US - now_us;
     /* In whole minutes, because a controller writes its status each time the phrase changes. */
     int minutes = (int)((left_us - 1) / (60 * US_PER_S)) + 1;
     if (left_us > 0)
@@ -164,9 +164,9 @@ void choose_pod_wait(struct converge *converge)
     CLEANUP_FREE char *phrase = converge_unsettled_phrase(converge, false);
     CLEANUP_FREE char *apart_from_ready = phrase ? converge_unsettled_phrase(converge, true) : NULL;
     struct readiness pods = read_readiness(converge);
-    converge->lacks_pods = pods.lacks_pods;
+    converge->pod_wait.lacks_pods = pods.lacks_pods;
     if (!phrase || apart_from_ready)
-        converge->unready_boot_us = 0;
+        converge->pod_wait.unready_boot_us = 0;
     if (!phrase)
         choose_delete(converge);
     else if (pods.lacks_pods && converge->options.other_changes == OTHER_CHANGES_PENDING &&
@@ -178,5 +178,5 @@ void choose_pod_wait(struct converge *converge)
         wait_for_ready(converge, phrase);
     /* An admission rule may be added during the wait, so the pods' dry runs are repeated after it. */
     if (converge->stage == CONVERGE_READ)
-        json_delete(STEAL(converge->passed_pods));
+        json_delete(STEAL(converge->pod_check.passed));
 }

@@ -16,8 +16,8 @@ static char *risk_of(const struct converge *converge)
 
 bool choose_policy_check(struct converge *converge)
 {
-    if (converge->policy != POLICY_UNKNOWN || !converge->decision.recreate ||
-        converge->options.caller == CALLER_CONTROLLER)
+    if (converge->checks.policy != POLICY_UNKNOWN || !converge->decision.recreate ||
+        converge->mode.is_controller)
         return false;
     CLEANUP_FREE char *risk = risk_of(converge);
     if (!risk && !retention_is_needed(converge->snapshot->set))
@@ -26,11 +26,11 @@ bool choose_policy_check(struct converge *converge)
     return true;
 }
 
-void build_policy_check(struct converge *converge, struct unjournaled_request *ret)
+struct unjournaled_request check_policy_request(struct converge *converge)
 {
-    cJSON *body = backup_as_new(converge->manifest);
+    cJSON *body = backup_as_new(converge->checks.manifest);
     orphan_mark_add_policy_check(body);
-    converge_ask(converge, ret, "POST", NULL, KUBE_JSON, body);
+    return converge_dry_run(converge, "POST", NULL, KUBE_JSON, body);
 }
 
 static void warn_of_deployments(struct converge *converge)
@@ -45,11 +45,11 @@ static void warn_of_deployments(struct converge *converge)
 }
 
 /* Only a warning depends on the response, so a transient error is not retried. */
-void take_policy_check(struct converge *converge, const struct kube_answer *response)
+void check_policy_response(struct converge *converge, const struct kube_answer *response, int64_t)
 {
     bool is_denied = response->outcome == KUBE_REFUSED &&
                      strstr(response->message, "ValidatingAdmissionPolicy '" ORPHAN_MARK_POLICY "'");
-    converge->policy = is_denied ? POLICY_IN_FORCE : POLICY_ABSENT;
+    converge->checks.policy = is_denied ? POLICY_IN_FORCE : POLICY_ABSENT;
     if (!is_denied)
         warn_of_deployments(converge);
     finish_first_checks(converge);

@@ -17,7 +17,7 @@ void choose_protection(struct converge *converge)
 {
     for (size_t i = 0; i < converge->decision.unprotected.count; i++) {
         const cJSON *claim = unprotected_claim(converge, i);
-        const char *uid = json_str(converge->annotated, kube_object_name(claim));
+        const char *uid = json_str(converge->protection.annotated, kube_object_name(claim));
         if (uid && str_equal(uid, kube_object_uid(claim))) {
             converge_end(
                 converge, ERROR_FAILED,
@@ -28,13 +28,13 @@ void choose_protection(struct converge *converge)
             return;
         }
     }
-    converge->claim = 0;
+    converge->protection.index = 0;
     converge_go(converge, CONVERGE_PROTECT);
 }
 
-struct step_request *protect_step(const struct converge *converge)
+struct step_request *protect_step(struct converge *converge)
 {
-    const cJSON *claim = unprotected_claim(converge, converge->claim);
+    const cJSON *claim = unprotected_claim(converge, converge->protection.index);
     const char *name = kube_object_name(claim);
     struct step_request *request =
         converge_step(converge, STEP_PATCH, KUBE_CLAIM, name, claim,
@@ -57,10 +57,10 @@ bool converge_step_concerns_user(const struct converge *converge)
     }
 }
 
-void claim_protected(struct converge *converge)
+void protect_applied(struct converge *converge, int64_t)
 {
-    const cJSON *claim = unprotected_claim(converge, converge->claim);
-    json_set_str(converge->annotated, kube_object_name(claim), kube_object_uid(claim));
-    if (++converge->claim == converge->decision.unprotected.count)
-        converge_wait(converge, 0, NULL);
+    const cJSON *claim = unprotected_claim(converge, converge->protection.index);
+    json_set_str(converge->protection.annotated, kube_object_name(claim), kube_object_uid(claim));
+    if (++converge->protection.index == converge->decision.unprotected.count)
+        converge_read_again(converge);
 }

@@ -20,8 +20,7 @@ enum { PATCHES_MAX = 3 };
 #define SCALE_RISK "an apply with fewer replicas during the resize could delete PVCs"
 #define RETAINED_RISK                                                                                        \
     "it keeps the Namespace as an owner, and outlives a scale-down until the controller or a resize "        \
-    "removes "                                                                                               \
-    "that ownerReference"
+    "removes that ownerReference"
 
 static const struct safeguard {
     enum kube_resource resource;
@@ -39,17 +38,12 @@ static const struct safeguard {
     [CONVERGE_END_RETENTION] = {KUBE_CLAIM, "PVC", "no longer has the Namespace as an owner", RETAINED_RISK},
 };
 
-bool is_safeguard(enum converge_stage stage)
-{
-    return safeguards[stage].noun != NULL;
-}
-
 /* A command retains the PVCs before it writes its backup. So unless the controller has a backup of its own,
  * it ends only a retention for declared sizes. */
 static bool is_our_retention(const struct converge *converge, const cJSON *claim)
 {
-    return retention_holds(claim, converge->name) && (!converge_mode_is_declared(converge->options.mode) ||
-                                                      converge->backup || retention_declared_sizes(claim));
+    return retention_holds(claim, converge->name) &&
+           (!converge->mode.is_declared || converge->backup || retention_declared_sizes(claim));
 }
 
 /* NULL if the stage has nothing to do for this object now. */
@@ -65,8 +59,7 @@ static cJSON *patch_of(const struct converge *converge, enum converge_stage stag
         return orphan_mark_end_patch(object, snapshot->set);
     case CONVERGE_RETAIN:
         return retention_begin_patch(object, snapshot->set, snapshot->namespace_uid,
-                                     converge_mode_is_declared(converge->options.mode) ? converge->sizes
-                                                                                       : NULL);
+                                     converge->mode.is_declared ? converge->sizes : NULL);
     case CONVERGE_END_RETENTION:
         return is_our_retention(converge, object) ? retention_end_patch(object, snapshot->set, snapshot->pods)
                                                   : NULL;
@@ -78,12 +71,12 @@ static cJSON *patch_of(const struct converge *converge, enum converge_stage stag
 /* uid -> how often this run has patched the object in this stage. */
 static cJSON *patches_of(struct converge *converge, enum converge_stage stage)
 {
-    return json_ensure_object(converge->safeguarded, converge_stage_text(stage));
+    return json_ensure_object(converge->safeguards.patches, converge_stage_text(stage));
 }
 
 bool safeguard_was_rejected(const struct converge *converge, const cJSON *pod)
 {
-    const cJSON *patches = json_get(converge->safeguarded, converge_stage_text(CONVERGE_PROTECT_POD));
+    const cJSON *patches = json_get(converge->safeguards.patches, converge_stage_text(CONVERGE_PROTECT_POD));
     return json_int64_or(patches, kube_object_uid(pod), 0) >= PATCHES_MAX;
 }
 
@@ -122,7 +115,7 @@ static bool choose_in(struct converge *converge, enum converge_stage stage, cons
 static bool may_retain(const struct converge *converge)
 {
     const cJSON *set = converge->snapshot->set;
-    if (converge->options.caller == CALLER_CONTROLLER || replicas_are_automated(set))
+    if (converge->mode.is_controller || replicas_are_automated(set))
         return true;
     if (converge->has_manifest && replicas_of(converge->desired) < replicas_of(set))
         return true;
@@ -151,7 +144,7 @@ bool choose_safeguard(struct converge *converge)
         return false;
     if (snapshot->namespace_uid)
         return choose_in(converge, CONVERGE_RETAIN, converge->own_claims);
-    if (converge->policy == POLICY_IN_FORCE)
+    if (converge->checks.policy == POLICY_IN_FORCE)
         return false;
     converge_warn(converge, CONVERGE_RETAIN,
                   xasprintf("StatefulSet %s has whenScaled: Delete, so " SCALE_RISK
@@ -168,7 +161,7 @@ bool choose_unmarking(struct converge *converge)
 bool choose_end_of_retention(struct converge *converge)
 {
     const struct converge_snapshot *snapshot = converge->snapshot;
-    if (converge->options.mode == CONVERGE_MODE_PLAN)
+    if (converge->mode.only_plans)
         return false;
     if (choose_in(converge, CONVERGE_END_RETENTION, snapshot->claims))
         return true;
@@ -177,8 +170,9 @@ bool choose_end_of_retention(struct converge *converge)
         CLEANUP_JSON cJSON *patch = patch_of(converge, CONVERGE_END_RETENTION, claim);
         if (patch || !is_our_retention(converge, claim))
             continue;
-        converge->scale_down_boot_us = converge->scale_down_boot_us ?: snapshot->boot_us;
-        if (converge->backup && snapshot->boot_us - converge->scale_down_boot_us < SCALE_DOWN_US) {
+        converge->safeguards.scale_down_boot_us =
+            converge->safeguards.scale_down_boot_us ?: snapshot->boot_us;
+        if (converge->backup && snapshot->boot_us - converge->safeguards.scale_down_boot_us < SCALE_DOWN_US) {
             converge_wait(converge, POLL_US,
                           xasprintf("a scale-down could still delete PVC %s", kube_object_name(claim)));
             return true;
@@ -205,14 +199,14 @@ void choose_leftover(struct converge *converge)
 
 void end_after_retention(struct converge *converge, enum error_code code, char *why)
 {
-    if (converge->is_last_check && !converge->backup &&
+    if (converge->checks.is_last && !converge->backup &&
         retention_holds_any(converge->snapshot->claims, converge->name))
-        converge_end_after_drop(converge, code, why);
+        converge_end_after_cleanup(converge, code, why);
     else
         converge_end(converge, code, why);
 }
 
-struct step_request *safeguard_step(const struct converge *converge)
+struct step_request *safeguard_step(struct converge *converge)
 {
     const struct safeguard *safeguard = &safeguards[converge->stage];
     const char *name = kube_object_name(converge->object);
@@ -223,7 +217,8 @@ struct step_request *safeguard_step(const struct converge *converge)
     return request;
 }
 
-void take_safeguard(struct converge *converge, const char *rejection)
+/* rejection is NULL if the step was applied. */
+static void take_outcome(struct converge *converge, const char *rejection)
 {
     cJSON *patches = patches_of(converge, converge->stage);
     const char *uid = kube_object_uid(converge->object);
@@ -231,5 +226,15 @@ void take_safeguard(struct converge *converge, const char *rejection)
     if (rejection)
         warn(converge, converge->stage, converge->object, rejection);
     if (!choose_from(converge, converge->stage, converge->object->next))
-        converge_wait(converge, 0, NULL);
+        converge_read_again(converge);
+}
+
+void safeguard_applied(struct converge *converge, int64_t)
+{
+    take_outcome(converge, NULL);
+}
+
+void safeguard_rejected(struct converge *converge, const char *words)
+{
+    take_outcome(converge, words);
 }
