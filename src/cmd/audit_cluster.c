@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/audit_cluster.h"
 
-#include "ctl/state_path.h"
+#include "ctl/shared/state_path.h"
 #include "env/download.h"
 #include "env/program.h"
 #include "journal/extract.h"

@@ -4,7 +4,7 @@
 #include "audit/load/filter_values.h"
 #include "cmd/audit_cluster.h"
 #include "cmd/audit_options.h"
-#include "ctl/list_names.h"
+#include "ctl/shared/list_names.h"
 
 #include <ctype.h>
 

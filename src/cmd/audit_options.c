@@ -4,8 +4,8 @@
 #include "base/time_text.h"
 #include "cmd/audit_complete.h"
 #include "cmd/journal_paths.h"
-#include "ctl/library_text.h"
-#include "ctl/state_path.h"
+#include "ctl/shared/library_text.h"
+#include "ctl/shared/state_path.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

@@ -11,7 +11,7 @@
 #include "cmd/audit_cluster.h"
 #include "cmd/audit_reconstruct.h"
 #include "cmd/audit_scope.h"
-#include "ctl/state_path.h"
+#include "ctl/shared/state_path.h"
 #include "env/file.h"
 
 #include <errno.h>
@@ -180,7 +180,7 @@ static int run_postmortem(struct audit *audit, const struct options *options,
                                          .quotes_logs = option_flag(options, "logs"),
                                          .is_csv = str_equal(format, "csv"),
                                          .cluster = own_cluster(options),
-.csv_target = option_text(options, "csv")};
+                                         .csv_target = option_text(options, "csv")};
     if (request.cluster)
         add_own_journals(audit);
     int r = audit_postmortem(audit, &request, &audit->out->text, err);

@@ -7,8 +7,8 @@
 #include "cli/escape.h"
 #include "cli/hint.h"
 #include "control/change.h"
-#include "ctl/other_tools/other_tools.h"
-#include "ctl/write.h"
+#include "ctl/shared/other_tools/other_tools.h"
+#include "ctl/shared/write.h"
 #include "kube/object.h"
 #include "neoset/model/rules/turn.h"
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "cli/out.h"
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 #define EDIT_RESTARTED_AT "kubectl.kubernetes.io/restartedAt"
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "cli/out.h"
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 struct ctl_run_hook {
     struct ctl_server *server;

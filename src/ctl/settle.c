@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/settle.h"
-#include "ctl/session.h"
+#include "ctl/shared/session.h"
 #include "journal/reader.h"
 #include "kube/object.h"
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "audit/audit.h"
-#include "ctl/write.h"
+#include "ctl/shared/write.h"
 
 struct ctl_settle {
     const char *object; /* KIND/NAME */

@@ -3,8 +3,8 @@
 
 #include "base/json_make.h"
 #include "cli/hint.h"
-#include "ctl/undo_rules.h"
-#include "ctl/write.h"
+#include "ctl/shared/undo_rules.h"
+#include "ctl/shared/write.h"
 #include "neoset/client/view.h"
 
 struct skip {

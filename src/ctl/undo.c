@@ -3,10 +3,10 @@
 
 #include "cli/escape.h"
 #include "cli/hint.h"
-#include "ctl/other_tools/other_tools.h"
+#include "ctl/shared/other_tools/other_tools.h"
+#include "ctl/shared/undo_rules.h"
+#include "ctl/shared/write.h"
 #include "ctl/status/leader.h"
-#include "ctl/undo_rules.h"
-#include "ctl/write.h"
 #include "kube/object.h"
 #include "neoset/client/forecast.h"
 #include "neoset/client/standing.h"

@@ -5,7 +5,7 @@
  *
  * The dry runs have the user's identity and not the controller's. So a rejection counts only if the same user
  * may create the StatefulSet's pod. */
-#include "ctl/admission.h"
+#include "ctl/shared/admission.h"
 
 #include "ctl/adopt/internal.h"
 #include "kube/fields.h"

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 struct ctl_adopt {
     struct ctl_server *server;

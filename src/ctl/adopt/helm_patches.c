@@ -7,7 +7,7 @@
 
 #include "ctl/convert/patch.h"
 #include "ctl/convert/preset.h"
-#include "ctl/managers.h"
+#include "ctl/shared/managers.h"
 #include "neoset/model/rules/change.h"
 
 /* The path of the first field of the merge patch `changes` that `sent` has too, or NULL. The keys of `sent`

@@ -4,7 +4,7 @@
  * pods and revisions while they have no owner (volume/claim_protection.h). */
 #include "ctl/adopt/internal.h"
 
-#include "ctl/admission.h"
+#include "ctl/shared/admission.h"
 #include "volume/claim_protection.h"
 #include "volume/orphan_check.h"
 

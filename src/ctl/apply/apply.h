@@ -8,8 +8,8 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "ctl/manifest.h"
-#include "ctl/server.h"
+#include "ctl/shared/manifest.h"
+#include "ctl/shared/server.h"
 
 struct ctl_apply {
     struct ctl_server *server;

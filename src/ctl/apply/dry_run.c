@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/apply/internal.h"
-#include "ctl/crd.h"
-#include "ctl/managers.h"
+#include "ctl/shared/crd.h"
+#include "ctl/shared/managers.h"
 #include "kube/object.h"
 #include "kube/response.h"
 #include "volume/converge/recreate.h"

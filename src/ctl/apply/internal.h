@@ -7,7 +7,7 @@
 
 #include "ctl/apply/apply.h"
 #include "ctl/resize/converge.h"
-#include "ctl/session.h"
+#include "ctl/shared/session.h"
 
 enum apply_result {
     APPLY_WAITING,   /* no dry run yet */

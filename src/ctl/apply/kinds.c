@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/apply/internal.h"
-#include "ctl/default_namespace.h"
+#include "ctl/shared/default_namespace.h"
 #include "kube/discovery.h"
 #include "kube/object.h"
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 struct ctl_continue {
     struct ctl_server *server;

@@ -7,7 +7,7 @@
 
 #include "ctl/continue/continue.h"
 #include "ctl/resize/continue.h"
-#include "ctl/session.h"
+#include "ctl/shared/session.h"
 
 struct continue_counts {
     size_t all, adoptions;

@@ -4,7 +4,7 @@
  * not read is left out. */
 #include "ctl/continue/internal.h"
 
-#include "ctl/manual_hook.h"
+#include "ctl/shared/manual_hook.h"
 #include "kube/object.h"
 #include "volume/deploy/sizes.h"
 

@@ -4,7 +4,7 @@
  * and is true for the sets that are being converted. */
 #pragma once
 
-#include "ctl/manifest.h"
+#include "ctl/shared/manifest.h"
 
 /* Returns -ERROR_INVALID for an order under which the controller could never start a rollout. */
 int convert_check_orders(const struct manifests *manifests, const bool *is_changed, struct error **err);

@@ -5,7 +5,7 @@
 #include "base/json_index.h"
 #include "cli/warnings.h"
 #include "ctl/convert/preset.h"
-#include "ctl/crd.h"
+#include "ctl/shared/crd.h"
 #include "env/file.h"
 #include "neoset/model/cache/spec.h"
 

@@ -3,7 +3,7 @@
  * The patches of deploy/presets, which the build embeds (deploy/docs/reference/presets.md). */
 #pragma once
 
-#include "ctl/other_tools/other_tools.h"
+#include "ctl/shared/other_tools/other_tools.h"
 
 /* Appends the preset's patch to the array `patches`. An unknown name is -ERROR_INVALID. */
 int preset_add(cJSON *patches, const char *name, struct error **err);

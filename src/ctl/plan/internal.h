@@ -6,8 +6,8 @@
 #pragma once
 
 #include "ctl/apply/internal.h"
-#include "ctl/other_tools/other_tools.h"
 #include "ctl/plan/plan.h"
+#include "ctl/shared/other_tools/other_tools.h"
 #include "neoset/client/forecast.h"
 #include "volume/decide/decide.h"
 

@@ -4,9 +4,9 @@
  * predicts the effects. */
 #include "ctl/plan/workload.h"
 
-#include "ctl/admission.h"
-#include "ctl/any_object.h"
 #include "ctl/replace/rules.h"
+#include "ctl/shared/admission.h"
+#include "ctl/shared/any_object.h"
 #include "kube/diff.h"
 #include "kube/discovery.h"
 #include "kube/response.h"

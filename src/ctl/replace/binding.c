@@ -5,7 +5,7 @@
  * earlier. Writes nothing. */
 #include "ctl/replace/internal.h"
 
-#include "ctl/any_object.h"
+#include "ctl/shared/any_object.h"
 #include "kube/object.h"
 #include "neoset/model/rules/selector.h"
 #include "volume/decide/decide.h"

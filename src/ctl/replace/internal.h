@@ -6,7 +6,7 @@
 #include "cli/out.h"
 #include "ctl/replace/mark.h"
 #include "ctl/replace/rules.h"
-#include "ctl/session.h"
+#include "ctl/shared/session.h"
 #include "ctl/status/leader.h"
 
 struct replace {

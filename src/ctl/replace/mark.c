@@ -2,7 +2,7 @@
 #include "ctl/replace/mark.h"
 
 #include "base/json_make.h"
-#include "ctl/write.h"
+#include "ctl/shared/write.h"
 #include "kube/object.h"
 #include "neoset/model/cache/object.h"
 

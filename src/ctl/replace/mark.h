@@ -7,7 +7,7 @@
  *     {"uids": "NeoSet UID PVCs UID...", "templates": {"data": "class fast, 1Gi"}} */
 #pragma once
 
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 #define MARK_UIDS "uids"
 

@@ -2,8 +2,8 @@
  *
  * Shows what a replacement deletes and creates, and checks that the pod and its PVCs can be recreated before
  * the old ones are gone. Writes nothing. */
-#include "ctl/admission.h"
 #include "ctl/replace/internal.h"
+#include "ctl/shared/admission.h"
 
 #include "cli/hint.h"
 #include "control/preconditions.h"

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "ctl/request.h"
-#include "ctl/server.h"
+#include "ctl/shared/request.h"
+#include "ctl/shared/server.h"
 #include "volume/converge/goal.h"
 
 /* An object with an unfinished resize. */

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "ctl/session.h"
+#include "ctl/shared/session.h"
 #include "volume/converge/converge.h"
 
 struct ctl_converge {

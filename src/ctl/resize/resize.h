@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 /* One run of a subcommand. */
 struct ctl_resize {

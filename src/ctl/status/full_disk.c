@@ -2,7 +2,7 @@
 #include "ctl/status/full_disk.h"
 
 #include "base/time_text.h"
-#include "ctl/pod_log.h"
+#include "ctl/shared/pod_log.h"
 #include "kube/container_status.h"
 #include "kube/object.h"
 #include "neoset/model/cache/object.h"

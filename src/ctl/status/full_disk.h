@@ -5,7 +5,7 @@
  * can hold secrets. A log or an object that the user may not read is skipped in silence. */
 #pragma once
 
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 struct full_disk {
     char *cause;  /* about the first such container, without a final period; NULL if there is none */

@@ -8,7 +8,7 @@
  * then not Ready, so the pod is checked too if it can be read. */
 #pragma once
 
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 struct ctl_leader {
     bool is_here; /* a controller renewed the Lease recently */

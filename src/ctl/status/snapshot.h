@@ -3,7 +3,7 @@
  * A snapshot of a NeoSet and its pods, read from the API server. Writes nothing. */
 #pragma once
 
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 #include "ctl/status/full_disk.h"
 #include "ctl/status/leader.h"
 #include "neoset/client/view.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What -f brings: documents, Lists, folders; and a sentence that names the object for what is wrong. */
-#include "ctl/manifest.h"
+#include "ctl/shared/manifest.h"
 #include "kube/object.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  *
  * Of a rejection's causes, only the messages of our own rules are quoted. convert.sh tests a patch's types.
  */
-#include "ctl/crd.h"
+#include "ctl/shared/crd.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

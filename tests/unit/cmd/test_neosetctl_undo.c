@@ -3,7 +3,7 @@
  * Which revision an undo goes back to, what it writes, and what it refuses. */
 #include "set_objects.h"
 
-#include "ctl/undo_rules.h"
+#include "ctl/shared/undo_rules.h"
 
 #define TEMPLATE(image) TEMPLATE_WITH(image, "")
 #define TEMPLATE_WITH(image, more)                                                                           \

@@ -2,7 +2,7 @@
  *
  * What is printed as YAML is read back as the same tree, whatever a text holds. */
 #include "base/yaml.h"
-#include "ctl/yaml.h"
+#include "ctl/shared/yaml.h"
 #include "volume/job/script.h"
 
 #include <setjmp.h>

@@ -4,8 +4,8 @@
 #include "cli/completion.h"
 #include "cmd/audit_options.h"
 #include "cmd/controller_options.h"
-#include "ctl/options.h"
-#include "ctl/state_path.h"
+#include "ctl/shared/options.h"
+#include "ctl/shared/state_path.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

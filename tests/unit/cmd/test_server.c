@@ -3,7 +3,7 @@
  * neosetctl's blocking reads, when the command must exit before the response comes. */
 #include "../kube/client_scene.h"
 
-#include "ctl/server.h"
+#include "ctl/shared/server.h"
 
 static struct ctl_server exiting_server(const struct model *model)
 {

@@ -26,8 +26,8 @@
 
 #include "../neoset/controller_scene.h"
 #include "cli/out.h"
-#include "ctl/journals.h"
-#include "ctl/own_journal.h"
+#include "ctl/shared/journals.h"
+#include "ctl/shared/own_journal.h"
 #include "kube/object.h"
 #include "row_object.h"
 #include "whole_file.h"

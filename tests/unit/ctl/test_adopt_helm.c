@@ -3,7 +3,7 @@
  * What `neosetctl adopt` and its --undo refuse and advise for a Helm release. tests/e2e/convert runs Helm. */
 #include "adopt_table.h"
 #include "base/json_make.h"
-#include "ctl/helm_record.h"
+#include "ctl/shared/helm_record.h"
 #include "kube/pem.h"
 
 #include <zlib.h>

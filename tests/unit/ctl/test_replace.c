@@ -6,7 +6,7 @@
 
 #include "command_table.h"
 #include "ctl/continue/continue.h"
-#include "ctl/write.h"
+#include "ctl/shared/write.h"
 
 #define TEMPLATES(data, log)                                                                                 \
     "volumeClaimTemplates: [" CLAIM_TEMPLATE("data", data) ", " CLAIM_TEMPLATE("log", log) "]"
