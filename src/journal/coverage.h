@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Which cluster a journal records, and until when it was watched. Both are one JSON object that is
- * overwritten, so an idle process adds no entries. Earlier releases would report a new table as tampering. So
- * the object is in `body`, under a step number that neither their retention nor their verification reaches.
- */
+ * overwritten, so an idle process adds no entries. It is in `body`, under a step number that neither
+ * retention nor verification reaches. */
 #pragma once
 
 #include "base/json.h"

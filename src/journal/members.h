@@ -79,12 +79,11 @@ enum { MEMBER_BRIEF_S = 2 };
 /* Of a failed attach or mount: the name of the CSI driver, or of the directory that has its socket. */
 #define MEMBER_DRIVER "driver"
 
-/* Of a warning: an array of {phrase, nodes, first_us, last_us}. Of an evicted member: of {phrase}. They are
- * apart from MEMBER_PHRASE, which 0.9 takes for a failed pull unless it is the scheduler's. */
+/* Of a warning: an array of {phrase, nodes, first_us, last_us}. Of an evicted member: of {phrase}. */
 #define MEMBER_CAUSES "causes"
 #define MEMBER_NODES "nodes" /* how many the scheduler ruled out for this cause */
 
-/* In a `warnings` note: Normal Events, in the form of the warnings. 0.9 would call them Warning Events. */
+/* In a `warnings` note: Normal Events, in the form of the warnings. */
 #define MEMBER_NORMAL "normal"
 #define MEMBER_BY "by" /* the component that evicts or preempts the pod */
 
@@ -109,8 +108,7 @@ enum { MEMBER_BRIEF_S = 2 };
 
 /* The action of a note with the Events that date the births and ends of a member's pods, before a journal's
  * first record. MEMBER_EVENTS is an array. Each item has HISTORY_REASON, MEMBER_COUNT, MEMBER_FIRST_US and
- * MEMBER_LAST_US, and can have MEMBER_UID, HISTORY_NODE, MEMBER_IMAGE and MEMBER_PHRASE. Versions up to 0.11
- * ignore it. */
+ * MEMBER_LAST_US, and can have MEMBER_UID, HISTORY_NODE, MEMBER_IMAGE and MEMBER_PHRASE. */
 #define MEMBER_NOTE_EVENTS "events"
 #define MEMBER_EVENTS "events"
 #define MEMBER_SCHEDULED "Scheduled"
