@@ -22,6 +22,7 @@ struct resize_row {
     struct converge_options options;
     enum converge_service service;
     bool cannot_get_namespace;
+    bool is_in_quiet_time;            /* the StatefulSet has only just declared its sizes */
     bool has_policy, shows_unmarking; /* as in the scene */
     const char *after, *then;         /* after this action, another client makes these changes */
     const char *rejected, *undone;    /* the API server rejects this action, or a webhook undoes it */
@@ -234,7 +235,7 @@ static inline void run_resize(const struct resize_row *row)
     CLEANUP_FREE char *version = sizes_version(scene->set);
     struct converge_options options = row->options;
     options.desired = scene->desired;
-    options.quiet_version = version;
+    options.quiet_version = row->is_in_quiet_time ? NULL : version;
     begin(scene, options);
     next(scene);
     for (int count = 0; scene->turn.next != CONVERGE_NEXT_END && run.waited_us < PATIENCE_US; count++) {

@@ -198,9 +198,12 @@ static void what_another_keeps_is_dropped_when_his_delete_cannot_come_any_more(v
     reach_delete(scene);
     converge_free(STEAL(scene->converge));
     begin(scene, (struct converge_options){.desired = scene->set});
+    /* A backup without a UID must not pass for one whose delete is blocked. */
+    json_remove(json_get(named(scene->revisions, "db-kept-u1-abcde"), "metadata"), "uid");
     look(scene);
     expect(scene, CONVERGE_BLOCK_DELETE);
     tell(scene, JOURNAL_ABSENT);
+    change(named(scene->revisions, "db-kept-u1-abcde"), "{'metadata':{'uid':'first'}}");
     look(scene);
     expect(scene, CONVERGE_BLOCK_DELETE);
     apply(scene);
