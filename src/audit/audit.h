@@ -38,6 +38,12 @@ struct audit_journal {
     int cluster; /* from 1. Journals have the same number unless they are known to be of different clusters */
 };
 
+/* Those that retention has left. */
+static inline int64_t audit_entry_count(const struct audit_journal *journal)
+{
+    return journal->meta->head_seq - journal->meta->pruned_seq;
+}
+
 /* A remark for people (a plain copy, nothing found): a sentence. */
 typedef void audit_notice(void *context, const char *sentence);
 
@@ -85,6 +91,11 @@ static inline bool audit_reads(const struct audit *audit, const struct audit_jou
 {
     return audit->cluster == 0 || journal->cluster == audit->cluster;
 }
+/* The same, unless it was only added as the user's own, and so says nothing about what was recorded. */
+static inline bool audit_reads_named(const struct audit *audit, const struct audit_journal *journal)
+{
+    return !journal->is_implicit && audit_reads(audit, journal);
+}
 /* The UID that stands for the cluster with this number, or NULL. */
 const char *audit_cluster_name(const struct audit *audit, int cluster);
 void audit_close(struct audit *audit);
@@ -118,9 +129,9 @@ struct audit_filter {
     int64_t until_us;
     int64_t limit;
     /* For operations only. */
-    bool overlaps;     /* match those under way in the time range, not only those begun in it */
-    bool ids_only;     /* the caller reads only ids, so a summary may be left out */
-    bool joins_halves; /* leave out operations with is_first_half */
+    bool overlaps;        /* match those under way in the time range, not only those begun in it */
+    bool ids_only;        /* the caller reads only ids, so a summary may be left out */
+    bool joins_halves;    /* leave out operations with is_first_half */
     bool joins_transfers; /* the same for is_transfer_part */
     /* Optional. True if the caller needs only the begin entry of this operation. */
     bool (*is_routine)(const void *context, const struct journal_operation_record *operation);

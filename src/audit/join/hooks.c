@@ -85,7 +85,7 @@ static void finish_by(const struct reading *reading, struct hook_attempt *attemp
     attempt->cause = arena_copy_text(&reading->hooks->arena, json_str(facts, HISTORY_FAILURE));
     attempt->exit_code = (int)json_int64_or(facts, HISTORY_EXIT_CODE, attempt->exit_code);
     if (attempt->observer.journal != write->journal || attempt->observer.id != write->begin->run)
-        attempt->bound |= BOUND_AT_MOST;
+        bound_add(&attempt->bound, BOUND_AT_MOST);
 }
 
 static void leave_open(const struct reading *reading, struct hook_attempt *attempt)

@@ -120,8 +120,8 @@ static void extend_to_first_loss(const struct incidents *incidents, struct incid
         incident->time.since_us = MAX(level->short_us, incident[-1].time.until_us);
 }
 
-/* Example: a crashing pod has no probe, and is Ready for a moment just when its user scales it to 0. Returns when
- * the workload was well after that, or 0. */
+/* Example: a crashing pod has no probe, and is Ready for a moment just when its user scales it to 0. Returns
+ * when the workload was well after that, or 0. */
 static int64_t find_repair_end_us(const struct incident *incident, const struct sign *crash)
 {
     if (!incident->workload || crash->exit_code == NOT_KNOWN)
@@ -164,7 +164,8 @@ static void sum_impact(struct incidents *incidents, struct incident *incident)
     struct downtime sum = {time->namespace, time->owner, .reasons = ""};
     downtime_add_time(&sum, incidents_levels(incidents, time), time->since_us, time->until_us);
     bool is_measured = sum.below_desired_us > 0;
-    incident->bound |= is_measured ? sum.bound : BOUND_EXACT;
+    if (is_measured)
+        bound_add(&incident->bound, sum.bound);
     for (; sign < end && workload_compare(&sign->time, time) == 0 && sign->time.since_us <= time->until_us;
          sign++) {
         bool is_inside = sign->time.until_us > time->since_us && sign->time.since_us < time->until_us;
@@ -314,9 +315,9 @@ void incidents_select(struct incidents *incidents, const struct audit_filter *fi
         if (!record_overlaps(filter, incident.time.since_us, incident.time.until_us) ||
             !filter_covers(filter, incident.time.owner, NULL, NULL))
             continue;
-        if ((incident.signs->bound & BOUND_AT_LEAST) ||
+        if (bound_may_be_longer(incident.signs->bound) ||
             str_equal(incident.signs->reason, HISTORY_REASON_NODE_LOST))
-            incident.bound |= BOUND_AT_LEAST;
+            bound_add(&incident.bound, BOUND_AT_LEAST);
         sum_impact(incidents, &incident);
         incidents->items[kept++] = incident;
     }

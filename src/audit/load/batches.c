@@ -45,7 +45,7 @@ bool batches_are_needed(const struct audit *audit)
     int64_t entries = 0;
     for (size_t i = 0; i < audit->count; i++)
         if (audit_reads(audit, &audit->journals[i]))
-            entries += audit->journals[i].meta->head_seq - audit->journals[i].meta->pruned_seq;
+            entries += audit_entry_count(&audit->journals[i]);
     return exceeds_batch(audit, (size_t)entries);
 }
 
@@ -118,13 +118,20 @@ static int index_span(const struct audit_journal *journal, struct journal_entry_
     return journal_read_entries(journal->reader, &notes, index_note, &indexing, err);
 }
 
-int batches_begin(struct audit *audit, const struct audit_filter *range, struct error **err)
+/* Returns whether the range may be divided. */
+static bool begin_undivided(struct audit *audit, const struct audit_filter *range)
 {
     PRE(!audit->batches);
-    struct batches *batches = audit->batches = xcalloc(1, sizeof *batches);
-    batches->end = BUCKET_FIRST;
-    if (audit_filter_has_objects(range) || audit->shared)
+    audit->batches = xcalloc(1, sizeof *audit->batches);
+    audit->batches->end = BUCKET_FIRST;
+    return !audit_filter_has_objects(range) && !audit->shared;
+}
+
+int batches_begin(struct audit *audit, const struct audit_filter *range, struct error **err)
+{
+    if (!begin_undivided(audit, range))
         return 0;
+    struct batches *batches = audit->batches;
     /* Judging reads the notes beyond its window, and that lies beyond the range. */
     const int64_t margin_us = 2 * NOTE_SEARCH_US;
     struct journal_entry_filter notes = {.kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE),
@@ -153,16 +160,16 @@ static void index_state(void *context, int64_t seq, const char *namespace, const
 
 int batches_begin_states(struct audit *audit, const struct audit_filter *range, struct error **err)
 {
-    PRE(!audit->batches);
-    struct batches *batches = audit->batches = xcalloc(1, sizeof *batches);
-    batches->end = BUCKET_FIRST;
-    batches->is_divided = !audit_filter_has_objects(range) && !audit->shared && batches_are_needed(audit);
+    if (!begin_undivided(audit, range) || !batches_are_needed(audit))
+        return 0;
+    struct batches *batches = audit->batches;
+    batches->is_divided = true;
     int r = 0;
-    for (size_t i = 0; r == 0 && batches->is_divided && i < audit->count; i++) {
+    for (size_t i = 0; r == 0 && i < audit->count; i++) {
         const struct audit_journal *journal = &audit->journals[i];
         if (!audit_reads(audit, journal))
             continue;
-        size_t count = (size_t)(journal->meta->head_seq - journal->meta->pruned_seq);
+        size_t count = (size_t)audit_entry_count(journal);
         batches->spans[i] = (struct span){journal->meta->pruned_seq + 1, count, xcalloc(count + 1, 1)};
         r = nearby_find_states(journal, range, index_state, &(struct indexing){batches, &batches->spans[i]},
                                err);

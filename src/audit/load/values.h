@@ -5,10 +5,9 @@
 #pragma once
 
 #include "audit/audit.h"
+#include "audit/load/bound.h"
 
 enum { NOT_KNOWN = -1 };
-/* The bound of a sum is the bitwise OR of its terms' bounds. */
-enum bound { BOUND_EXACT = 0, BOUND_AT_LEAST = 1, BOUND_AT_MOST = 2, BOUND_MIXED = 3 };
 
 struct phrase {
     char text[64];
@@ -40,6 +39,7 @@ char *phrase_change(const char *from, const char *to);
 char *phrase_field(const cJSON *field, const char *known);
 /* The changed fields in the detail of an edit, or NULL. The caller frees it. */
 char *phrase_fields(const cJSON *detail);
-/* A release in a column: "revision 3", or beside a chart, where that would read as Helm's, "revision 3 of the pod template (ledger-1.2.0)". release is a HISTORY_RELEASE. The caller frees the
- * result, which is NULL without one. */
+/* A release in a column: "revision 3". Beside a chart, that would read as Helm's revision, so there it is
+ * "revision 3 of the pod template (ledger-1.2.0)". release is a HISTORY_RELEASE. The caller frees the result,
+ * which is NULL without one. */
 char *phrase_release(const cJSON *release);

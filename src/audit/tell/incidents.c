@@ -53,6 +53,14 @@ char *sign_text(const struct sign *sign, const struct members *members)
                         : xasprintf("%s: %s", sign->name, sign->reason);
 }
 
+char *sign_brief_text(const struct sign *sign, const struct members *members)
+{
+    char *text = sign_text(sign, members);
+    if (!sign->component)
+        text[phrase_fact_length(text)] = '\0';
+    return text;
+}
+
 char *action_subject(const struct action *action)
 {
     return phrase_subject_of(action->is_retry ? "rollout" : action->kind, action->is_undo, action->release);

@@ -10,6 +10,8 @@
 
 /* A sentence, without a full stop. The sign must be bad. */
 char *sign_text(const struct sign *sign, const struct members *members);
+/* The same, cut as by phrase_fact_length(). That of a component stays whole. */
+char *sign_brief_text(const struct sign *sign, const struct members *members);
 /* "rollout of revision 2" */
 char *action_subject(const struct action *action);
 /* "alice (helm)" */
@@ -25,5 +27,5 @@ static inline bool incident_has_event(const struct incident *incident, const str
 {
     const struct workload_time *time = &incident->time;
     return event->at_us >= time->since_us && event->at_us <= time->until_us &&
-           str_equal(event->owner, time->owner) && str_equal(event->namespace, time->namespace);
+           workload_is(time, event->namespace, event->owner);
 }

@@ -267,7 +267,7 @@ static void add_workload_down(struct events *events, const struct workload *work
         return;
     event.type = EVENT_WORKLOAD_UP;
     event.at_us = down->until_us;
-    event_set_duration(&event, down->until_us - first->since_us, first->bound | down->bound);
+    event_set_duration(&event, down->until_us - first->since_us, bound_sum(first->bound, down->bound));
     events_add(events, event, "%s %s had a Ready pod again, after it was %s for %s", kind, event.name,
                down->kind == WORKLOAD_SCALED ? "stopped" : "down",
                phrase_duration(event.duration_us, event.bound).text);

@@ -56,7 +56,7 @@ void downtime_add_time(struct downtime *sum, const struct ready_levels *levels, 
         sum->none_ready_us += level->ready == 0 ? length_us : 0;
         sum->below_desired_us += level->is_below ? length_us : 0;
         sum->at_zero_us += level_is_at_zero(level) ? length_us : 0;
-        sum->bound |= level->bound | (lasts ? BOUND_AT_LEAST : BOUND_EXACT);
+        bound_add(&sum->bound, bound_sum(level->bound, bound_at_least_if(lasts)));
         if (level->is_below && level->ready >= 0 && level->replicas > 0 &&
             (sum->replicas == 0 || level->ready < sum->fewest_ready)) {
             sum->fewest_ready = level->ready;
@@ -82,7 +82,7 @@ void downtime_add_failover(struct downtime *sum, const struct failover *failover
     sum->no_primary_us +=
         MAX(MIN(failover->up_us, range->until_us) - MAX(failover->down_us, range->since_us), 0);
     sum->failover_count += str_equal(failover_kind(failover), UNPLANNED_FAILOVER);
-    sum->primary_bound |= failover->bound;
+    bound_add(&sum->primary_bound, failover->bound);
 }
 
 void downtime_add_outage(struct downtime *sum, const struct pod_outage *outage, struct arena *arena)
@@ -90,7 +90,8 @@ void downtime_add_outage(struct downtime *sum, const struct pod_outage *outage, 
     enum { REASONS_BYTES_MAX = 4096 };
     sum->tracks_primary |= outage->tracks_primary;
     sum->outage_count += outage->pod != NULL;
-    sum->bound |= outage->has_members ? BOUND_EXACT : outage->bound;
+    if (!outage->has_members)
+        bound_add(&sum->bound, outage->bound);
     if (outage->reason && strlen(sum->reasons) < REASONS_BYTES_MAX &&
         !has_reason(sum->reasons, outage->reason)) {
         CLEANUP_FREE char *reasons =

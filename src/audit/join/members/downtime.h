@@ -55,6 +55,11 @@ static inline int workload_compare(const struct workload_time *a, const struct w
     return strcmp(a->owner, b->owner) ?: strcmp(a->namespace, b->namespace);
 }
 
+static inline bool workload_is(const struct workload_time *of, const char *namespace, const char *owner)
+{
+    return str_equal(owner, of->owner) && str_equal(namespace, of->namespace);
+}
+
 static inline int workload_time_compare(const struct workload_time *a, const struct workload_time *b)
 {
     return workload_compare(a, b) ?: COMPARE(a->since_us, b->since_us);

@@ -31,11 +31,9 @@ static __attribute__((format(printf, 4, 5))) void say_gap(struct review *review,
 static int64_t oldest_journal_us(const struct review *review)
 {
     int64_t created_us = INT64_MAX;
-    for (size_t i = 0; i < review->audit->count; i++) {
-        const struct audit_journal *journal = &review->audit->journals[i];
-        if (!journal->is_implicit && audit_reads(review->audit, journal))
-            created_us = MIN(created_us, journal->meta->created_us);
-    }
+    for (size_t i = 0; i < review->audit->count; i++)
+        if (audit_reads_named(review->audit, &review->audit->journals[i]))
+            created_us = MIN(created_us, review->audit->journals[i].meta->created_us);
     return created_us;
 }
 
@@ -85,20 +83,20 @@ static void say_downtime(struct review *review, bool is_of_recorder)
 {
     size_t count = 0;
     int64_t total_us = 0;
-    unsigned bound = BOUND_EXACT;
+    enum bound bound = BOUND_EXACT;
     for (size_t i = 0; i < review->chronology.restarts.count; i++) {
         const struct restart *restart = &review->chronology.restarts.items[i];
         if (restart->skips_leader || restart->is_of_recorder != is_of_recorder)
             continue;
         count++;
         total_us += restart->until_us - restart->since_us;
-        bound |= restart->bound;
+        bound_add(&bound, restart->bound);
     }
     if (count > 0)
         say(review,
             "No %s was leading for %s (%s). Edits and pod trouble that came and went in that time "
             "can be missing",
-            is_of_recorder ? "recorder" : "controller", phrase_duration(total_us, (enum bound)bound).text,
+            is_of_recorder ? "recorder" : "controller", phrase_duration(total_us, bound).text,
             phrase_count(count, "restart").text);
 }
 

@@ -54,9 +54,7 @@ void postmortem_component_lines(struct document *document, const struct review *
 {
     const struct component_down *worst = review_worst_component(review, incident);
     if (incident != &review->range && incident->signs->component != worst) {
-        CLEANUP_FREE char *first = sign_text(incident->signs, &review->incidents.members);
-        int length = incident->signs->component ? (int)strlen(first) : phrase_fact_length(first);
-        CLEANUP_FREE char *fact = xstrndup(first, (size_t)length);
+        CLEANUP_FREE char *fact = sign_brief_text(incident->signs, &review->incidents.members);
         postmortem_line(document, "First", fact, "");
     }
     CLEANUP_FREE char *seen = component_down_text(worst);

@@ -32,7 +32,7 @@ static size_t find_harms(const struct review *review, const struct incident *inc
     const struct downtime *impact = &incident->impact;
     bool lacks_outages = review_lacks_outages(review, incident->time.owner) && !incident->workload;
     enum bound bound =
-        impact->bound | (incident->bound & BOUND_AT_LEAST) | (lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
+        bound_sum(impact->bound, bound_at_least_if(lacks_outages || bound_may_be_longer(incident->bound)));
     bool is_stalled = false;
     for (const struct sign *each = incident->signs; each < incident->signs + incident->sign_count; each++)
         is_stalled |= each->is_stall && each->time.since_us - incident->time.since_us < US_PER_S &&
@@ -115,7 +115,7 @@ static void add_harms(struct document *document, const struct review *review, co
     }
     const struct downtime *impact = &incident->impact;
     bool is_count_proven =
-        !(impact->bound & BOUND_AT_MOST) && (!incident->has_end || impact->bound == BOUND_EXACT);
+        !bound_may_be_shorter(impact->bound) && (!incident->has_end || impact->bound == BOUND_EXACT);
     if (impact->replicas > 0 && impact->none_ready_us == 0 && is_count_proven)
         document_text(document, " · %d of %d pods Ready at worst", impact->fewest_ready, impact->replicas);
     bool is_watched = incident->workload || (!review_lacks_outages(review, incident->time.owner) &&

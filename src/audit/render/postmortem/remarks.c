@@ -216,11 +216,9 @@ static void say_later_downs(struct answer *answer, const struct review *review,
             incidents_find(&review->incidents, time))
             continue;
         shown++;
+        enum bound bound = bound_sum(down->bound, bound_at_least_if(down->is_open));
         answer_say(answer, "After this incident, %s had no Ready pod for %s from %s",
-                   owner_name(workload->owner),
-                   phrase_duration(down->until_us - down->since_us,
-                                   down->bound | (down->is_open ? BOUND_AT_LEAST : BOUND_EXACT))
-                       .text,
+                   owner_name(workload->owner), phrase_duration(down->until_us - down->since_us, bound).text,
                    phrase_time(review, down->since_us).text);
     }
 }

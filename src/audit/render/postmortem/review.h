@@ -41,8 +41,8 @@ struct review {
     struct incidents incidents;
     struct incident *ranked;      /* the same, worst first */
     const struct incident *worst; /* the report opens with this, unless it has a focus */
-    struct incident
-        range; /* or else with this, which has no signs. Its owner is the worst workload, or NULL */
+    /* Or else with this, which has no signs. Its owner is the worst workload, or NULL. */
+    struct incident range;
     size_t workload_count;               /* those with members */
     struct whole_operation next_release; /* after the rollout that was asked for; it has no parts if none */
 
@@ -55,15 +55,15 @@ struct review {
     struct gap *gaps;
     const char **gap_texts; /* one for each */
     const char **caveats;   /* sentences on what the journals do not cover */
-    struct blank { /* a caveat on a time that is in none of the gaps, such as that before the oldest journal
-                    */
+    /* A caveat on a time that is in none of the gaps, such as that before the oldest journal. */
+    struct blank {
         int64_t since_us, until_us; /* 0: until now */
         const char *text;
     } *blanks;
     size_t blank_count;
     size_t operation_count, activity_count, problem_count, gap_count, caveat_count, downtime_count;
-    size_t
-        downtime_row_count; /* with the workloads that were only starting or at 0 replicas, which come last */
+    /* With the workloads that were only starting or at 0 replicas, which come last. */
+    size_t downtime_row_count;
     struct arena arena;
 };
 

@@ -208,9 +208,8 @@ static void add_incident(struct sorted_rows *rows, const struct review *review,
 {
     CLEANUP_FREE char *headline = incident_headline(review, incident);
     CLEANUP_FREE char *what = xasprintf("Incident: %s", headline);
-    CLEANUP_FREE char *sign = sign_text(incident->signs, &review->incidents.members);
-    int length = incident->signs->component ? (int)strlen(sign) : phrase_fact_length(sign);
-    CLEANUP_FREE char *first = xasprintf("First sign: %.*s", length, sign);
+    CLEANUP_FREE char *sign = sign_brief_text(incident->signs, &review->incidents.members);
+    CLEANUP_FREE char *first = xasprintf("First sign: %s", sign);
     struct workload_time time = incident->time;
     time.until_us = incident->has_end ? time.until_us : 0;
     const char *open = review_is_ongoing(review, incident->time.until_us) ? "ongoing" : "no end recorded";
@@ -229,9 +228,8 @@ static void add_workload(struct sorted_rows *rows, const struct review *review, 
         add_course(rows, &shown, review, &review->range);
     for (size_t i = 0; i < review->incidents.count; i++) {
         const struct incident *incident = &review->incidents.items[i];
-        if (workload_compare(&incident->time, &time) != 0)
-            continue;
-        add_course(rows, &shown, review, incident);
+        if (workload_compare(&incident->time, &time) == 0)
+            add_course(rows, &shown, review, incident);
     }
     free(shown.items);
 }

@@ -53,7 +53,7 @@ static bool is_history_short(const struct audit *audit)
     enum { SHORT_ENTRIES = 10000 };
     int64_t entries = 0;
     for (size_t i = 0; i < audit->count; i++)
-        entries += audit->journals[i].meta->head_seq - audit->journals[i].meta->pruned_seq;
+        entries += audit_entry_count(&audit->journals[i]);
     return entries <= SHORT_ENTRIES;
 }
 
