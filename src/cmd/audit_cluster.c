@@ -4,6 +4,7 @@
 #include "ctl/shared/state_path.h"
 #include "env/download.h"
 #include "env/program.h"
+#include "env/scratch.h"
 #include "journal/extract.h"
 
 #include <errno.h>
@@ -34,15 +35,12 @@ static int produce_backup(void *path, const char *query, download_write *write, 
 static int produce_extract(void *path, const char *query, download_write *write, void *client,
                            struct error **err)
 {
-    const char *scratch = getenv("TMPDIR");
     CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
     struct extract_scope scope;
     int r = extract_scope_parse(query, &scope, err);
     if (r == 0)
         r = journal_reader_open(path, &reader, err);
-    return r < 0
-               ? r
-               : journal_extract(reader, &scope, scratch && *scratch ? scratch : "/tmp", write, client, err);
+    return r < 0 ? r : journal_extract(reader, &scope, scratch_parent(), write, client, err);
 }
 
 int audit_serve(struct audit *audit, const char *port_text, struct error **err)

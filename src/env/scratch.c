@@ -33,9 +33,15 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
     _exit(0);
 }
 
+const char *scratch_parent(void)
+{
+    const char *variable = getenv("TMPDIR");
+    return variable && *variable ? variable : "/tmp";
+}
+
 int scratch_make(struct scratch *ret, struct error **err)
 {
-    const char *variable = getenv("TMPDIR"), *parent = variable && *variable ? variable : "/tmp";
+    const char *parent = scratch_parent();
     CLEANUP_FREE char *path = xasprintf("%s/neoset-XXXXXX", parent);
     int ends[2] = {-1, -1};
     pid_t pid = pipe(ends) == 0 && mkdtemp(path) ? fork() : -1;

@@ -10,7 +10,9 @@ struct scratch {
     int pid, pipe; /* of the process that removes it once every holder has closed the pipe */
 };
 
-/* In TMPDIR. Programs that this process starts keep the folder until they exit too. */
+/* TMPDIR, or else /tmp. */
+const char *scratch_parent(void);
+/* In that folder. Programs that this process starts keep the folder until they exit too. */
 int scratch_make(struct scratch *ret, struct error **err);
 /* Returns when the folder is gone. */
 void scratch_done(struct scratch *scratch);

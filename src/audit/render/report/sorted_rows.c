@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/render/report/sorted_rows.h"
 
+#include "env/scratch.h"
+
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -37,7 +39,7 @@ static int compare_rows(const void *a, const void *b)
 
 static FILE *open_unlinked(void)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/neoset-audit-XXXXXX", text_or(getenv("TMPDIR"), "/tmp"));
+    CLEANUP_FREE char *path = xasprintf("%s/neoset-audit-XXXXXX", scratch_parent());
     int fd = mkostemp(path, O_CLOEXEC);
     if (fd < 0)
         return NULL;
