@@ -92,8 +92,7 @@ $(BUILD)/libneoset.a: $(GUARD_LISTS)
 LDFLAGS += --coverage
 endif
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
-GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h \
-             $(BASE)/gen/crds.h $(BASE)/gen/presets.h $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
+GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h
 LIBRARY := $(BUILD)/libneoset.a
 KUBESIM_LIBRARY := $(BUILD)/libkubesim.a
 TEST_LIBRARY := $(BUILD)/libtest.a
@@ -202,25 +201,6 @@ $(BASE)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.
 $(BASE)/gen/resize_script.h: tools/embed-script src/volume/job/resize.sh src/volume/job/resize.jq
 	@mkdir -p $(@D)
 	@tools/embed-script --header resize_script src/volume/job/resize.sh > $@.new && mv $@.new $@
-
-# One YAML stream, with the NeoSet's CRD first.
-$(BASE)/gen/crds.h: tools/embed-script deploy/crd.yaml deploy/gitlabcore/crd.yaml
-	@mkdir -p $(@D)
-	@sed -s '1i---' $(filter %.yaml,$^) | tools/embed-script --header crds /dev/stdin > $@.new && mv $@.new $@
-
-# The names as "a, b", and a table of each name and text. The folder changes when a preset is removed.
-PRESET_NAMES := $(sort $(basename $(notdir $(filter-out %-values.yaml,$(wildcard deploy/presets/*.yaml)))))
-$(BASE)/gen/presets.h: tools/embed-script deploy/presets $(PRESET_NAMES:%=deploy/presets/%.yaml)
-	@mkdir -p $(@D)
-	@{ echo '$(PRESET_NAMES)' | sed 's/ /, /g; s/.*/#define PRESET_NAMES "&"/'; \
-	   echo 'static const char *const presets[][2] = {'; \
-	   for name in $(PRESET_NAMES); do \
-	       echo "{\"$$name\","; tools/embed-script --header text deploy/presets/$$name.yaml | grep '^ *"'; echo '},'; \
-	   done; echo '};'; } > $@.new && mv $@.new $@
-
-$(BASE)/gen/bridge_page.h: tools/embed-page $(wildcard $(addprefix src/bridge/page/*.,html css js svg))
-	@mkdir -p $(@D)
-	@$^ > $@.new && mv $@.new $@
 
 # Writes the text to the target only when it differs, so that a second `make` does nothing.
 define record

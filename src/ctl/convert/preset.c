@@ -3,18 +3,18 @@
 
 #include "base/json_make.h"
 #include "base/yaml.h"
+#include "ctl/shared/preset_files.h"
 #include "kube/object.h"
 #include "neoset/model/rules/change.h"
-#include "presets.h"
 
 /* NULL for an unknown name. */
 static cJSON *read_file(const char *name)
 {
     cJSON *patch = NULL;
     struct yaml_documents parsed = {0};
-    for (size_t i = 0; i < ARRAY_SIZE(presets); i++)
-        if (str_equal(presets[i][0], name) &&
-            yaml_parse(presets[i][1], strlen(presets[i][1]), name, &parsed, NULL) == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(preset_files); i++)
+        if (str_equal(preset_files[i].name, name) &&
+            yaml_parse(preset_files[i].yaml, strlen(preset_files[i].yaml), name, &parsed, NULL) == 0)
             patch = STEAL(parsed.items[0]);
     yaml_documents_done(&parsed);
     return patch;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The patches of deploy/presets, which the build embeds (deploy/docs/reference/presets.md). */
+ * Chooses the patches of deploy/presets for a set (deploy/docs/reference/presets.md). */
 #pragma once
 
 #include "ctl/shared/other_tools/other_tools.h"

@@ -2,7 +2,14 @@
 #include "ctl/shared/crd.h"
 
 #include "base/yaml.h"
-#include "crds.h"
+
+#define DOCUMENT_START '-', '-', '-', '\n'
+
+/* One YAML stream, with the NeoSet's CRD first. */
+static const char crds[] = {
+#embed "../../../deploy/crd.yaml" prefix(DOCUMENT_START, ) suffix(, )
+#embed "../../../deploy/gitlabcore/crd.yaml" prefix(DOCUMENT_START, ) suffix(, 0)
+};
 
 /* --- types ---------------------------------------------------------------------------------------------- */
 

@@ -3,9 +3,9 @@
 #include "base/time_text.h"
 #include "cli/sheet.h"
 #include "ctl/shared/library_text.h"
+#include "ctl/shared/preset_files.h"
 #include "ctl/shared/state_path.h"
 #include "kube/resource.h"
-#include "presets.h"
 
 enum {
     INDEX_GET,
