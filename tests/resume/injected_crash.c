@@ -59,7 +59,7 @@ static void reach(const char *place, const char *name)
         crash(how);
 }
 
-/* The Makefile finds these lines. */
+/* tools/make/tests.mk finds these lines. */
 #define WRAP(function) typeof(function) __real_##function, __wrap_##function
 
 WRAP(neoset_plan);
