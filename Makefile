@@ -79,7 +79,7 @@ PROGRAM_FILES := $(PROGRAMS:%=$(BUILD)/%) $(BUILD)/kubesim
 all: $(PROGRAM_FILES) $(BUILD)/replay $(BUILD)/deciding-fields ## (start) build the programs (default)
 
 # --- how -------------------------------------------------------------------------------------------------------
-COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/% src/ctl/%,$(LIBRARY_SOURCES)) tests/resume/injected_crash.c)
+COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/% src/ctl/%,$(LIBRARY_SOURCES)) tests/e2e/resume/injected_crash.c)
 $(COMMAND_OBJECTS): CPPFLAGS += -DNEOSET_BRIDGE=$(BRIDGE)
 $(COMMAND_OBJECTS): $(BASE)/gen/left-out
 

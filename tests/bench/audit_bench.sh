@@ -139,7 +139,7 @@ fi
 
 # An incident in a whole fleet: each of 10,000 outages ends outside its operation, so its end must be searched for.
 # Reports do not check the hashes.
-cat "$(dirname "$0")/../golden/journal-v1/journal.db" >"$scratch/fleet.db"
+cat "$(dirname "$0")/../data/golden/journal-v1/journal.db" >"$scratch/fleet.db"
 sqlite3 "$scratch/fleet.db" "
     DROP TRIGGER entry_in_order;
     INSERT INTO entry (seq, kind, run, epoch, at_us, mono_us, operation, action, object, namespace, name, detail, hash)

@@ -4,7 +4,7 @@
  *
  *     struct fake_helm helm = {0};
  *     fake_helm_attach(&helm, env);                    again for each new process
- *     fake_helm_bundle_file(env, "9.9.1", "tests/release/renders/9.9.1.yaml");
+ *     fake_helm_bundle_file(env, "9.9.1", "tests/data/release/renders/9.9.1.yaml");
  *
  * A fake archive is text: Chart.yaml, a line "...", then what `helm template` prints for any values. Bundling
  * a version again changes its archive, so the next pass renders the new text. */

@@ -9,7 +9,7 @@
 /* The bug that is switched on, or NULL. It is weak so that programs need no test library for it. */
 __attribute__((weak)) const char *injected_bug;
 
-/* For the real programs, as tests/resume runs them. */
+/* For the real programs, as tests/e2e/resume runs them. */
 __attribute__((constructor)) static void injected_bug_read(void)
 {
     injected_bug = getenv("NEOSET_INJECTED_BUG");

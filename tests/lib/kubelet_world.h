@@ -44,5 +44,5 @@ cJSON *world_pod(struct world *world, const char *pod);
 const char *world_condition_status(const cJSON *pod, const char *type);
 /* The first main container's status. */
 const cJSON *world_container(const cJSON *pod);
-/* Everything that was seen of a pod as a trace (tests/replay/traces/README.md); the caller's. */
+/* Everything that was seen of a pod as a trace (tests/unit/neoset/replay/traces/README.md); the caller's. */
 char *world_trace(const struct world *world, const char *pod, size_t *ret_length);

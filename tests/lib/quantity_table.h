@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * A table of quantities as the reference implementation parsed, printed and compared them
- * (tests/volume/quantity.tsv), held against src/volume/quantity. Its lines, with tabs between:
+ * (tests/unit/volume/quantity.tsv), held against src/volume/quantity. Its lines, with tabs between:
  *   parse    JSON-STRING  ok|large|invalid  EXACT-VALUE  CANONICAL-TEXT
  *   compare  A  B  -1|0|1
  * Lines that begin with '#' and empty ones say nothing. */

@@ -2,8 +2,8 @@
  *
  * CPU and memory of containers (kubelet 1.36). A sync first reports PodResizeInProgress, then gives running
  * containers their new values, or restarts them if their resizePolicy says so. The next sync reports the
- * result. The pod's own cgroup always follows here; tests/replay/resize-traces has the cases where it does
- * not.
+ * result. The pod's own cgroup always follows here; tests/unit/neoset/replay/resize-traces has the cases
+ * where it does not.
  */
 #include "kubesim/kubelet_parts.h"
 #include "kubesim/quantity.h"

@@ -15,7 +15,7 @@ nojournal-build: $(LIBRARY)
 .PHONY: bench-bridge
 bench-bridge: ## (measure) measure how soon Bridge shows a change, with 5 and with 500 rows
 	$(call with_deps,browser,all)
-	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bridge/run bench.js
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/e2e/bridge/run bench.js
 
 .PHONY: bench
 bench: ## (measure) run the benchmarks and print a table (SMOKE=1: small sizes)

@@ -14,7 +14,7 @@ lint-now: $(PROGRAM_FILES) $(GENERATED) $(call object,$(filter src/neoset/plan/%
 	@OBJECTS=$(BASE)/obj tools/lint/all
 	@NEOSET_BUILD=$(BUILD) tools/reference-pages --check
 	@tools/lint/reports
-	@tests/lint/run
+	@tests/tooling/lint/run
 
 .PHONY: format
 format: ## (develop) format the C sources with clang-format

@@ -2,8 +2,8 @@
 # Builds and runs the tests. tests/README.md describes them.
 
 # --- programs --------------------------------------------------------------------------------------------------
-TEST_LIBRARY_SOURCES := $(call sources,tests/lib/*.c) tests/replay/trace.c
-TEST_SOURCES := $(call sources,tests/unit/*/test_*.c tests/sim/test_*.c tests/days/test_*.c tests/power/test_*.c tests/hostile/test_*.c)
+TEST_LIBRARY_SOURCES := $(call sources,tests/lib/*.c) tests/unit/neoset/replay/trace.c
+TEST_SOURCES := $(call sources,tests/unit/*/test_*.c tests/unit/*/*/test_*.c tests/sim/test_*.c tests/sim/days/test_*.c)
 TEST_LIBRARY := $(BUILD)/libtest.a
 TESTS := $(patsubst %.c,$(BUILD)/%,$(TEST_SOURCES))
 
@@ -13,36 +13,36 @@ tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/sim $(BUILD)/story-sim $(BUILD)/p
 # Tests include the headers of tests/lib without a folder.
 $(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
 # Optimizing a test takes longer than running it. The simulation, tests/lib and the benchmarks stay optimized.
-$(foreach folder,unit days hostile power volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
+$(foreach folder,unit sim/days,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
 
 $(TEST_LIBRARY): $(call object,$(TEST_LIBRARY_SOURCES)) $(BASE)/gen/left-out
 	$(archive)
 
-$(BUILD)/replay: $(call object,tests/replay/replay.c tests/replay/trace.c) $(LIBRARY)
+$(BUILD)/replay: $(call object,tests/unit/neoset/replay/replay.c tests/unit/neoset/replay/trace.c) $(LIBRARY)
 	$(link)
 $(BUILD)/deciding-fields: $(call object,tests/e2e/deciding_fields.c) $(LIBRARY)
 	$(link)
 $(BUILD)/prune-journal: $(call object,tests/e2e/prune_journal.c) $(LIBRARY)
 	$(link)
-$(BUILD)/quantity: $(call object,tests/volume/quantity.c tests/lib/quantity_table.c) $(LIBRARY)
+$(BUILD)/quantity: $(call object,tests/unit/volume/quantity.c tests/lib/quantity_table.c) $(LIBRARY)
 	$(link)
 $(BUILD)/sim: $(call object,$(filter-out tests/sim/test_%.c,$(wildcard tests/sim/*.c))) $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 $(BUILD)/story-sim: EXTRA_LIBS := -Wl,--wrap=neoset_plan
-$(BUILD)/story-sim: $(call object,$(wildcard tests/stories/*.c)) $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
+$(BUILD)/story-sim: $(call object,$(wildcard tests/sim/stories/*.c)) $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
-$(BUILD)/fake/kubectl: $(call object,tests/volume/kubectl.c) $(LIBRARY)
+$(BUILD)/fake/kubectl: $(call object,tests/unit/volume/kubectl.c) $(LIBRARY)
 	$(link)
 $(BUILD)/fake/neosetctl: $(BUILD)/obj/src/cmd/neosetctl.o $(call object,tests/unit/cmd/skipping_clock.c) $(LIBRARY)
 	$(link)
 $(filter $(BUILD)/tests/unit/cmd/test_neosetctl%,$(TESTS)): | $(BUILD)/fake/neosetctl
-$(BUILD)/fake/neoset-controller: EXTRA_LIBS = $(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' tests/resume/injected_crash.c)
-$(BUILD)/fake/neoset-controller: $(BUILD)/obj/src/cmd/neoset-controller.o $(call object,tests/resume/injected_crash.c) $(LIBRARY)
+$(BUILD)/fake/neoset-controller: EXTRA_LIBS = $(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' tests/e2e/resume/injected_crash.c)
+$(BUILD)/fake/neoset-controller: $(BUILD)/obj/src/cmd/neoset-controller.o $(call object,tests/e2e/resume/injected_crash.c) $(LIBRARY)
 	$(link)
-$(BUILD)/chart-client: $(call object,tests/release/chart_client.c) $(LIBRARY)
+$(BUILD)/chart-client: $(call object,tests/data/release/chart_client.c) $(LIBRARY)
 	$(link)
 $(BUILD)/chart-server: EXTRA_LIBS := -lssl
-$(BUILD)/chart-server: $(call object,tests/release/chart_server.c $(addprefix tests/lib/hostile_,server.c tls.c)) $(LIBRARY)
+$(BUILD)/chart-server: $(call object,tests/data/release/chart_server.c $(addprefix tests/lib/hostile_,server.c tls.c)) $(LIBRARY)
 	$(link)
 # mold links a test in a third of the time. The programs that are shipped use the system's default linker.
 TEST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold -Wl,--no-fork,--no-threads)
@@ -51,7 +51,7 @@ $(TESTS): EXTRA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka -lssl $(TEST
 $(TESTS): $(BUILD)/%: $(if $(filter guards,$(VARIANT)),$(BASE),$(BUILD))/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 
-$(BUILD)/tests/days/test_days $(BUILD)/tests/days/test_scripted_days: $(call object,$(filter-out tests/days/test_%.c,$(wildcard tests/days/*.c)))
+$(BUILD)/tests/sim/days/test_days $(BUILD)/tests/sim/days/test_scripted_days: $(call object,$(filter-out tests/sim/days/test_%.c,$(wildcard tests/sim/days/*.c)))
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
 $(BUILD)/tests/sim/test_look_back $(BUILD)/tests/sim/test_settings: $(call object,$(filter-out tests/sim/test_%.c %/main.c,$(wildcard tests/sim/*.c)))
 
@@ -86,9 +86,10 @@ ONE_TEST = $(filter %/$(TEST:.c=),$(TESTS))
 coverage: ## (develop) report the lines of src/ (or FOLDERS="journal control") that the C unit tests (or TEST="control power") run
 	@rm -f build/gcc-coverage/libneoset.a
 	$(call with_deps,coverage,coverage-now VARIANT=coverage CC=gcc)
-tests_named = $(or $(filter tests/unit/$(1)% tests/$(1)%,$(TEST_SOURCES) tests/stories/run),$(error no test begins with tests/unit/$(1) or tests/$(1)))
+tests_named = $(or $(strip $(foreach test,$(TEST_SOURCES) tests/sim/stories/run,$(if $(findstring /$(1),$(test)),$(test)))), \
+                   $(error no test has /$(1) in its path))
 COVERED_TESTS := $(if $(filter coverage,$(VARIANT)),$(foreach name,$(or $(TEST),unit),$(call tests_named,$(name))))
-coverage-now: all $(BUILD)/fake/kubectl $(patsubst %.c,$(BUILD)/%,$(COVERED_TESTS:tests/stories/run=$(BUILD)/story-sim))
+coverage-now: all $(BUILD)/fake/kubectl $(patsubst %.c,$(BUILD)/%,$(COVERED_TESTS:tests/sim/stories/run=$(BUILD)/story-sim))
 	@find $(BUILD) -name '*.gcda' -delete
 	@tests/run --build $(BUILD) $(COVERED_TESTS)
 	@mkdir -p build/coverage
@@ -105,7 +106,7 @@ check-guards: ## (develop) check that the tests take every branch of the files t
 	$(call with_deps,guards,check-guards-now VARIANT=guards CC=gcc)
 CHECKED_LISTS := $(if $(filter guards,$(VARIANT)),$(shell grep -l '^file .*$(FILE)' $(GUARD_LISTS)))
 check-guards-now: $(addprefix $(BUILD)/,$(basename $(call listed,\(test\|needs\),$(CHECKED_LISTS))))
-	@tests/guards/run --build $(BUILD) --file '$(FILE)' $(or $(CHECKED_LISTS),$(error no file in tests/guards/lists matches $(FILE)))
+	@tests/tooling/guards/run --build $(BUILD) --file '$(FILE)' $(or $(CHECKED_LISTS),$(error no file in tests/tooling/guards/lists matches $(FILE)))
 
 .PHONY: check-full
 check-full: ## (test) run the slow tests that a release must pass (STAGES="a b": those stages or groups; STAGES=--list)
@@ -127,26 +128,26 @@ pin-seeds: ## (develop) find a new seed for each injected bug that its pinned se
 
 .PHONY: replay
 replay: $(BUILD)/replay ## (test) test update detection against recorded kubelet traces (TRACES=DIR: other traces)
-	@$(BUILD)/replay $(or $(TRACES),tests/replay/traces)
+	@$(BUILD)/replay $(or $(TRACES),tests/unit/neoset/replay/traces)
 
 .PHONY: quantity
 quantity: $(BUILD)/quantity ## (test) compare our quantity parser with recorded Kubernetes results (TSV=FILE: other results)
-	@$(BUILD)/quantity $(or $(TSV),tests/volume/quantity.tsv)
+	@$(BUILD)/quantity $(or $(TSV),tests/unit/volume/quantity.tsv)
 
 .PHONY: check-bridge
 check-bridge: ## (test) test Bridge in headless Chromium (SCREENSHOTS=DIR: keep a picture of each state)
 	$(call with_deps,browser,all)
-	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bridge/run
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/e2e/bridge/run
 
 .PHONY: stories
 stories: ## (test) run the scenarios in virtual time and on kubesim (SERVER=sim|kubesim|real|node, STORY=part of a name)
 	$(call with_deps,build,all crash-build $(BUILD)/story-sim)
-	@for server in $(or $(SERVER),sim kubesim); do NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server $$server $(STORY); done
+	@for server in $(or $(SERVER),sim kubesim); do NEOSET_BUILD='$(abspath $(BUILD))' tests/sim/stories/run --server $$server $(STORY); done
 
 .PHONY: crash-matrix
 crash-matrix: ## (test) run the scenarios, killing the controller at each crash point of each write (STORY=part of a name)
 	$(call with_deps,build,all crash-build)
-	@NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/crash-matrix $(STORY)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/sim/stories/crash-matrix $(STORY)
 
 # Fuzzers: one program a layer, the parser chosen by FUZZ_MODE. FUZZ_SECONDS is for each parser.
 FUZZ_SOURCES := $(call sources,tests/fuzz/fuzz_*.c)
@@ -169,11 +170,11 @@ KUBERNETES ?= $(or $(NEOSET_E2E_KUBERNETES),1.37.2)
 .PHONY: e2e e2e-node
 e2e: ## (real) test on a real control plane, built on first use (KUBERNETES="1.36.3 1.37.2": on both versions)
 	$(call with_deps,build,all crash-programs)
-	$(if $(LEFT_OUT),,@tests/release/record-renders --check)
+	$(if $(LEFT_OUT),,@tests/data/release/record-renders --check)
 	@for version in $(KUBERNETES); do \
 	    export NEOSET_E2E_KUBERNETES=$$version; \
 	    for part in crd run adopt apply-killed resize resize-killed $(if $(LEFT_OUT),,gitlabsecrets gitlabcore); do tests/e2e/$$part; done; \
-	    NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server real $(STORY); \
+	    NEOSET_BUILD='$(abspath $(BUILD))' tests/sim/stories/run --server real $(STORY); \
 	done
 e2e-node: ## (real) test on a real kubelet and containerd; needs root (STORAGE=none: skip the CSI tests)
 	$(call with_deps,build,all)
@@ -181,12 +182,12 @@ e2e-node: ## (real) test on a real kubelet and containerd; needs root (STORAGE=n
 	@tests/e2e/resize-node
 	$(if $(LEFT_OUT),,@tests/e2e/gitlabcore-node)
 	$(if $(filter none,$(STORAGE)),,@tests/e2e/storage-node $(STORAGE) || [ $$? = 77 ])
-	@NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server node $(STORY)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/sim/stories/run --server node $(STORY)
 
 .PHONY: chart-programs e2e-charts
 chart-programs:
 	$(call with_deps,charts,all $(BUILD)/chart-client $(BUILD)/chart-server)
 	@tools/helm >/dev/null
 e2e-charts: chart-programs ## (real) pull, verify and render charts with real Helm and an HTTPS repository on loopback
-	@NEOSET_BUILD=$(BUILD) tests/release/pulls
-	@NEOSET_BUILD=$(BUILD) tests/release/versions || [ $$? = 77 ]
+	@NEOSET_BUILD=$(BUILD) tests/data/release/pulls
+	@NEOSET_BUILD=$(BUILD) tests/data/release/versions || [ $$? = 77 ]

@@ -20,11 +20,11 @@ VARIANT_SOURCES := $(or $(patsubst %,src/%/%,$(FOLDERS)),src/%)
 $(BUILD)/obj/src/%.o: VARIANT_FLAGS := $(COUNTERS)
 LDFLAGS += --coverage
 endif
-GUARD_LISTS := $(wildcard tests/guards/lists/*)
+GUARD_LISTS := $(wildcard tests/tooling/guards/lists/*)
 listed = $(shell sed -n 's/^$(1) //p' /dev/null $(2))
 ifeq ($(VARIANT),guards)
 VARIANT_SOURCES := $(call listed,file,$(GUARD_LISTS))
-$(VARIANT_SOURCES:%.c=$(BUILD)/obj/%.o): VARIANT_FLAGS := $(COUNTERS) -include tests/guards/macros.h
+$(VARIANT_SOURCES:%.c=$(BUILD)/obj/%.o): VARIANT_FLAGS := $(COUNTERS) -include tests/tooling/guards/macros.h
 $(BUILD)/libneoset.a: $(GUARD_LISTS)
 LDFLAGS += --coverage
 endif

@@ -2,7 +2,7 @@
  *
  * Decides what larger volumeClaimTemplates require: which PVCs to expand, and whether to recreate the
  * StatefulSet, whose templates are immutable. If the resize is impossible, it lists every obstacle.
- * tests/volume/cases has a case for each rule. No I/O.
+ * tests/unit/volume/cases has a case for each rule. No I/O.
  *
  * It compares only volumeClaimTemplates. The caller detects changes to other immutable fields with a
  * server-side dry run. */

@@ -1,5 +1,5 @@
 # Decides for resize.sh which PVCs to expand, or why not. It has the same rules as volume_decide(), and the cases in
-# tests/volume/cases run through both. Runs on jq 1.6 and newer. jq's numbers are doubles, so large integers are strings of
+# tests/unit/volume/cases run through both. Runs on jq 1.6 and newer. jq's numbers are doubles, so large integers are strings of
 # digits, or for arithmetic arrays of 7-digit limbs.
 #
 # Input: RESIZE_DECLARED, $lives (a StatefulSet or null for each entry) and $claims (a list response). Output: lines of

@@ -26,9 +26,9 @@ case_metrics() {
     in_network curl -fsS --noproxy '*' "http://127.0.0.1:$port/metrics" >"$state/metrics"
     # The alerts for StatefulSets need --resize-statefulsets, so tests/e2e/resize-policy looks for their metric.
     gojq --yaml-input '.groups[].rules[] | select(.alert // "" | test("^(NeoSet|GitLabCore)"))' deploy/alerts.yaml |
-        grep -ho 'neoset_[a-z_]*' - tests/golden/released-metrics.txt | while read -r name; do
+        grep -ho 'neoset_[a-z_]*' - tests/data/golden/released-metrics.txt | while read -r name; do
         [ "$name" != neoset_eviction_webhook_reachable ] || continue # it needs the webhook, as in tests/e2e/evictions
-        # It has a series only after two crashes, which tests/resume/crashing.py checks.
+        # It has a series only after two crashes, which tests/e2e/resume/crashing.py checks.
         [ "$name" != neoset_object_skipped ] || name="# TYPE $name"
         expect_match . grep "^${name}[ {]" "$state/metrics"
     done

@@ -25,7 +25,7 @@ prepare_releases() {
     helm=${HELM:-$(tools/helm)}
     port=$(free_ports 1)
     install_manifests >/dev/null
-    tests/release/package-chart "$state/charts" 9.7.1 9.8.4 9.9.0 9.9.1
+    tests/data/release/package-chart "$state/charts" 9.7.1 9.8.4 9.9.0 9.9.1
     mkdir "$state/bin"
     touch "$state/log/controller.log"
     printf '#!/bin/sh\necho "$1" >>"%s"\nexec "%s" "$@"\n' "$state/helm-runs" "$helm" >"$state/bin/helm"

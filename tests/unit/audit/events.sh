@@ -5,7 +5,7 @@ set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-cp -r tests/golden/journal-* "$scratch"
+cp -r tests/data/golden/journal-* "$scratch"
 # shellcheck source=../../lib/checks.sh
 . tests/lib/checks.sh
 
@@ -58,7 +58,7 @@ is "without the next leader's journal, a result is not known" "2 at_least" \
 use "$scratch/journal-0.6/neosetctl.db"
 is "a journal without a failure lists no failed operation" "" "$(audit list --outcome failed -o name)"
 
-cp tests/golden/audit/statefulset.db "$scratch"
+cp tests/data/golden/audit/statefulset.db "$scratch"
 use "$scratch/statefulset.db"
 report=$(audit postmortem --for sts/db -o markdown)
 is "a StatefulSet has incidents" "not Ready;ExceededQuota" "$(rows incidents '[.reason]' --for sts/db --limit 2)"

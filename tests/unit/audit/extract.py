@@ -199,7 +199,7 @@ def draw_queries(rng: random.Random, journals: list[Path]) -> Iterator[tuple[lis
 def compare(pattern: str, stack: ExitStack) -> bool:
     rng = random.Random(os.environ.get("SEED", "1") + pattern)
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(suffix=" %41?#'")))
-    samples = sorted(Path("tests/golden").glob(pattern))
+    samples = sorted(Path("tests/data/golden").glob(pattern))
     history = History(rng, samples)
     ports = {}
     for sample in samples:

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What the postmortem says about the recorded days in tests/golden/days.
+# What the postmortem says about the recorded days in tests/data/golden/days.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=../../lib/checks.sh
@@ -10,7 +10,7 @@ trap 'rm -rf "$scratch"' EXIT
 export XDG_STATE_HOME=$scratch/state
 
 read_page() { # JOURNAL ARGUMENT...
-    [ -e "$scratch/$1" ] || gzip -d <"tests/golden/days/$1.gz" >"$scratch/$1"
+    [ -e "$scratch/$1" ] || gzip -d <"tests/data/golden/days/$1.gz" >"$scratch/$1"
     subject=$*
     page=$("${NEOSET_BUILD:-build/gcc}/neoset-audit" postmortem -o markdown --journal "$scratch/$1" "${@:2}")
     is "the exit code for $subject" 0 $?
@@ -60,7 +60,7 @@ has '| 15:37:35 | db-1 | updated in place while down | 27.8s |'
 has '| 15:38:02 | db-1 | deleted while down | 30.3s |'
 
 # The colon after an image stays outside its code span.
-cp tests/golden/audit/statefulset.db "$scratch"
+cp tests/data/golden/audit/statefulset.db "$scratch"
 read_page statefulset.db --for sts/db
 has "was rolled back to \`app:v3\`: "
 

@@ -2,7 +2,7 @@
  *
  * A history to look at, and the audit's commands looking at it: a journal with a rollout through a crash, a
  * refused scale, a step in doubt, written through the journal's own writer under virtual time. Output is
- * caught in memory and compared with tests/golden (GOLDEN_UPDATE=1 writes those files anew). */
+ * caught in memory and compared with tests/data/golden (GOLDEN_UPDATE=1 writes those files anew). */
 #pragma once
 
 #include "../../lib/journal_fixture.h"
@@ -293,7 +293,7 @@ static inline void expect_golden(const struct history *history, char *taken, con
 {
     CLEANUP_FREE char *raw = taken;
     CLEANUP_FREE char *text = history_normalise(history, raw);
-    CLEANUP_FREE char *path = xasprintf("tests/golden/audit/%s", name);
+    CLEANUP_FREE char *path = xasprintf("tests/data/golden/audit/%s", name);
     if (getenv("GOLDEN_UPDATE")) {
         FILE *file = fopen(path, "w");
         assert_non_null(file);

@@ -7,7 +7,7 @@ audit=${NEOSET_BUILD:-build/gcc}/neoset-audit
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
 export NEOSET_JOURNAL=$scratch/journal.db
-cp tests/golden/journal-v1/journal.db "$NEOSET_JOURNAL"
+cp tests/data/golden/journal-v1/journal.db "$NEOSET_JOURNAL"
 # shellcheck source=../../lib/checks.sh
 . tests/lib/checks.sh
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Each workload in tests/golden/days has its known incidents, downtime, rollout outages and verdicts.
+# Each workload in tests/data/golden/days has its known incidents, downtime, rollout outages and verdicts.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=../../lib/checks.sh
@@ -34,7 +34,7 @@ expect_verdicts() { # a|b allows either
 
 while IFS=$'\t' read -r journal namespace workload story incidents none_ready_s rollout_outages incident_below_s since verdicts; do
     if [ ! -e "$scratch/$journal" ]; then
-        gzip -d <"tests/golden/days/$journal.gz" >"$scratch/$journal"
+        gzip -d <"tests/data/golden/days/$journal.gz" >"$scratch/$journal"
         audit sql --save "$scratch/$journal.tables"
     fi
     owned="namespace GLOB '$namespace' AND owner GLOB '$workload'"
@@ -52,7 +52,7 @@ while IFS=$'\t' read -r journal namespace workload story incidents none_ready_s 
         audit postmortem -n "$namespace" --for "$workload" --since 2020-01-01 -o markdown --csv "$scratch/csv"
         expect none_ready_s "$none_ready_s" "$seconds FROM downtime" ".import --csv --schema temp $scratch/csv/downtime.csv downtime"
     fi
-done < <(tail -n +2 tests/golden/days/expected.tsv)
+done < <(tail -n +2 tests/data/golden/days/expected.tsv)
 
 # 0.10 noted NodeLost for a pod that hung on a working node.
 journal=ordinary-0.10.db namespace=terminating workload=db story="a pod hangs in Terminating"

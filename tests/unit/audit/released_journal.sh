@@ -4,7 +4,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 audit=${NEOSET_BUILD:-build/gcc}/neoset-audit
-sample=tests/golden/journal-v1
+sample=tests/data/golden/journal-v1
 head=3e5c9dfd3fe4014b958dfd02c1b3d148:594:03276bdee2ed2143d4099113abab8d12846011172bbd47c9e55702c98e1d38b1
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
@@ -97,7 +97,7 @@ correct_outage_end() {
 correct_revisions() { sed -i -E 's/(revision [0-9]+) \(/\1 of the pod template (/g' "$scratch/$1"/{operations,incidents}.csv; }
 
 for version in 0.{2..13}; do
-    cp -r "tests/golden/journal-$version" "$scratch/$version"
+    cp -r "tests/data/golden/journal-$version" "$scratch/$version"
     correct_revisions "$version" 2>/dev/null
     [ "$version" != 0.9 ] || correct_downtime
     [ "$version" != 0.9 ] || correct_response

@@ -8,8 +8,8 @@ cd "$(dirname "$0")/../../.." || exit 1
 audit=$(realpath "${NEOSET_BUILD:-build/gcc}/neoset-audit")
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl eviction eviction-called-off; do gzip -d <"tests/golden/days/$day.db.gz" >"$scratch/$day.db"; done
-cp tests/golden/journal-0.13/*.db "$scratch"
+for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl eviction eviction-called-off; do gzip -d <"tests/data/golden/days/$day.db.gz" >"$scratch/$day.db"; done
+cp tests/data/golden/journal-0.13/*.db "$scratch"
 cd "$scratch" || exit 1
 export XDG_STATE_HOME=$scratch/state
 

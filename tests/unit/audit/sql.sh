@@ -10,7 +10,7 @@ top=$PWD
 PATH=$(realpath "${NEOSET_BUILD:-build/gcc}"):$PATH
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-cp -r tests/golden/journal-* "$scratch"
+cp -r tests/data/golden/journal-* "$scratch"
 cd "$scratch" || exit 1
 export XDG_STATE_HOME=$scratch/state
 
@@ -42,8 +42,8 @@ for release in journal-*; do
         neoset-audit sql "${journals[@]}" -- "$query" 2>err || cat err
     done <<<"$queries" >>answers
 done
-[ -z "${GOLDEN_UPDATE:-}" ] || cp answers "$top/tests/golden/audit/manual-queries.txt"
-is "the manual's queries" "" "$(diff "$top/tests/golden/audit/manual-queries.txt" answers)"
+[ -z "${GOLDEN_UPDATE:-}" ] || cp answers "$top/tests/data/golden/audit/manual-queries.txt"
+is "the manual's queries" "" "$(diff "$top/tests/data/golden/audit/manual-queries.txt" answers)"
 
 # --- queries ---
 
@@ -54,7 +54,7 @@ is "a join keeps the steps of an operation that began before --since" \
     "$(rows 'SELECT count(*) FROM steps JOIN operations USING (whole_operation)' --since 2026-12-29T23:05:40Z)"
 is "the schema as data" '{"table":"entries","column":"seq","type":"TEXT"}' "$(audit sql -o jsonl | head -n 1)"
 for table in entries operations steps; do
-    is "the schema documents the columns of export $table" "$(head -n 1 "$top/tests/golden/audit/export-$table.csv" | tr -d '\r')" \
+    is "the schema documents the columns of export $table" "$(head -n 1 "$top/tests/data/golden/audit/export-$table.csv" | tr -d '\r')" \
         "$(audit sql -o jsonl | jq -rs --arg table "$table" 'map(select(.table == $table).column) | @csv')"
 done
 is "types" "integer real text null 2026" "$(rows "SELECT typeof(steps), typeof(duration_s), typeof(id), typeof(cause), strftime('%Y', begun) FROM operations LIMIT 1")"

@@ -169,13 +169,13 @@ static void expect_same_rows_of_each(const char *pattern, const char *suffix)
 static void recorded_days_keep_their_rows(void **state)
 {
     (void)state;
-    expect_same_rows_of_each("tests/golden/days/*.db.gz", "");
+    expect_same_rows_of_each("tests/data/golden/days/*.db.gz", "");
 }
 
 static void journals_of_each_release_keep_their_rows(void **state)
 {
     (void)state;
-    expect_same_rows_of_each("tests/golden/journal-*", "/*.db");
+    expect_same_rows_of_each("tests/data/golden/journal-*", "/*.db");
 }
 
 static size_t count_states(struct audit *audit)
@@ -193,7 +193,7 @@ static void each_state_is_read_in_one_batch(void **state)
 {
     (void)state;
     struct history history;
-    open_copies(&history, "tests/golden/days/ordinary-0.10.db.gz");
+    open_copies(&history, "tests/data/golden/days/ordinary-0.10.db.gz");
     struct audit *audit = &history.audit;
     size_t all = count_states(audit), sum = 0, most = 0;
     audit->batch_notes = 1;

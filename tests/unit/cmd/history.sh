@@ -9,7 +9,7 @@ mkdir "$scratch/tmp"
 PATH=$scratch:$(realpath "${NEOSET_BUILD:-build/gcc}"):$PATH
 export SAMPLE=$scratch/journal.db TMPDIR=$scratch/tmp SECOND=healthy
 unset NEOSET_JOURNAL KUBERNETES_SERVICE_HOST
-cp tests/golden/journal-v1/journal.db "$SAMPLE"
+cp tests/data/golden/journal-v1/journal.db "$SAMPLE"
 cat >"$scratch/kubectl" <<'END'
 #!/bin/bash
 [ "$1 $2 $3" != 'get neoset --namespace=prod' ] || printf 'neoset.apps.neo.io/%s\n' db web
@@ -196,7 +196,7 @@ serves "http://127.0.0.1:$((port + 2))/journal.db"
 PORT=$((port + 2)) check "without scratch space, one whole copy" requests 'extract journal extract journal' rollout show 59
 kill $!
 
-cat tests/golden/journal-0.4/controller-0.db >"$scratch/doubt.db"
+cat tests/data/golden/journal-0.4/controller-0.db >"$scratch/doubt.db"
 sqlite3 "$scratch/doubt.db" "INSERT INTO body VALUES (0x7fffffffffffffff, zeroblob(16), CAST('{\"run\":1}' AS BLOB))"
 neoset-audit serve $((port + 4)) --journal "$scratch/doubt.db" &
 serves "http://127.0.0.1:$((port + 4))/journal.db"
@@ -247,7 +247,7 @@ check "the manifests pass no new flag" test -z "$(grep -rl -e --history-port dep
 example_runs() {
     local folder
     folder=$(mktemp -d -p "$scratch")
-    cp tests/golden/audit/statefulset.db "$folder/shop.db"
+    cp tests/data/golden/audit/statefulset.db "$folder/shop.db"
     env -C "$folder" STATE_DIRECTORY="$scratch/none" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1
 }
 while read -r example; do

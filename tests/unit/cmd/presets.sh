@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# --preset and the annotation apps.neo.io/preset. tests/e2e/convert has them under Helm, and tests/presets runs the hooks.
+# --preset and the annotation apps.neo.io/preset. tests/e2e/convert has them under Helm, and tests/e2e/presets runs the hooks.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 build=${NEOSET_BUILD:-build/gcc}

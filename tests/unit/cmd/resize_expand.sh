@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `neosetctl resize expand` on kubesim: its arguments, and its place in the journal. test_converge_writes.c has its rules,
-# and tests/resume kills it.
+# and tests/e2e/resume kills it.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 build=${NEOSET_BUILD:-build/gcc}

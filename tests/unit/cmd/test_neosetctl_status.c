@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What a person sees: one set as a picture of its pods, in each phase. tests/golden/neosetctl/status-*.txt
- * (GOLDEN_UPDATE=1 writes them anew). */
+ * What a person sees: one set as a picture of its pods, in each phase.
+ * tests/data/golden/neosetctl/status-*.txt (GOLDEN_UPDATE=1 writes them anew). */
 #include "set_objects.h"
 
 #include "ctl/status/report.h"

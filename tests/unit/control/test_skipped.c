@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * When skipped objects are retried, in virtual time. tests/resume/crashing.py has real crashes. */
+ * When skipped objects are retried, in virtual time. tests/e2e/resume/crashing.py has real crashes. */
 #include "../neoset/controller_scene.h"
 
 #include "base/json_make.h"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# tests/guards/run fails when it should. It checks a program of 20 branches here, with the real compiler and gcov.
+# tests/tooling/guards/run fails when it should. It checks a program of 20 branches here, with the real compiler and gcov.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=../../lib/checks.sh
@@ -29,7 +29,7 @@ chmod +x tests/run
 
 expect() { # exit-code text first-input last-input list-line...
     { seq -f 'test %g' "$3" "$4" && printf '%s\n' 'file guard.c' "${@:5}"; } >list
-    "$here/../../guards/run" --build build list >out 2>&1
+    "$here/../../tooling/guards/run" --build build list >out 2>&1
     is "the exit code with '$2'" "$1" $?
     is "the output" "$2" "$(grep -oF -m 1 "$2" out || cat out)"
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The script of deploy/examples/journal-backup.yaml, on journals that were restored, cloned or changed. A stand-in copies
-# pods/POD.db where the Job would fetch from the cluster. tests/install/backup runs the real CronJob.
+# pods/POD.db where the Job would fetch from the cluster. tests/e2e/install/backup runs the real CronJob.
 set -u
 exec </dev/null
 cd "$(dirname "$0")/../../.." || exit 1

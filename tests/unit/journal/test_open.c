@@ -875,7 +875,7 @@ static void a_released_journal_takes_new_entries(void **state)
 {
     struct journal_fixture *fixture = *state;
     size_t length = 0;
-    CLEANUP_FREE char *bytes = whole_file("tests/golden/journal-v1/journal.db", &length);
+    CLEANUP_FREE char *bytes = whole_file("tests/data/golden/journal-v1/journal.db", &length);
     FILE *copy = fopen(fixture->path, "w");
     assert_non_null(copy);
     assert_int_equal(fwrite(bytes, 1, length, copy), length);

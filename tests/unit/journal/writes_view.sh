@@ -12,7 +12,7 @@ need sqlite3 jq
 PATH=$(realpath "${NEOSET_BUILD:-build/gcc}"):$PATH
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-cp -r tests/golden/journal-* "$scratch"
+cp -r tests/data/golden/journal-* "$scratch"
 
 view() { sqlite3 -readonly -init schema/writes.sql "$@"; }
 # The view rounds a time to milliseconds, so it may be one later than the export's.

@@ -4,7 +4,7 @@
  * missing images, other tags of one digest, several containers, with and without our gate, probes, slow stops
  * - and for each update that the rule calls done: what runs is what the spec names, and it goes on running.
  * And each last update is called done in the end. */
-#include "../../replay/trace.h"
+#include "../neoset/replay/trace.h"
 #include "kubelet_world.h"
 
 #include <setjmp.h>

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The simulated kubelet tells the stories of a real one (tests/replay/traces): the same patches at the same
- * moments, under virtual time, give the same distinct states in the same order, each within TOLERANCE_US of
- * its time (a real kubelet looks at its containers once a second). What differs from node to node is given
- * for each trace: when in the second containers are listed, and how long a stop takes. A state that stands
- * for less than BRIEF_US need not be on both sides: the real one's status writes overtake each other there.
+ * The simulated kubelet tells the stories of a real one (tests/unit/neoset/replay/traces): the same patches
+ * at the same moments, under virtual time, give the same distinct states in the same order, each within
+ * TOLERANCE_US of its time (a real kubelet looks at its containers once a second). What differs from node to
+ * node is given for each trace: when in the second containers are listed, and how long a stop takes. A state
+ * that stands for less than BRIEF_US need not be on both sides: the real one's status writes overtake each
+ * other there.
  */
-#include "../../replay/trace.h"
+#include "../neoset/replay/trace.h"
 #include "kubelet_world.h"
 #include "whole_file.h"
 
@@ -256,7 +257,7 @@ static void record(struct recording *recording, const cJSON *event, cJSON **befo
 
 static void recording_read(struct recording *recording, const struct story *story)
 {
-    CLEANUP_FREE char *path = xasprintf("tests/replay/traces/%s.jsonl", story->name);
+    CLEANUP_FREE char *path = xasprintf("tests/unit/neoset/replay/traces/%s.jsonl", story->name);
     CLEANUP_FREE char *text = whole_file(path, NULL);
     CLEANUP_JSON cJSON *before = NULL;
     char *rest = NULL;
@@ -479,7 +480,7 @@ static void is_judged_as_the_recorded_one(void **state)
     CLEANUP_FREE char *text = world_trace(world, "p", &length);
     struct trace_result result;
     assert_int_equal(trace_play(story->name, text, length, trace_rule_completion, NULL, &result, NULL), 0);
-    CLEANUP_FREE char *table = whole_file("tests/replay/traces/expected.tsv", NULL);
+    CLEANUP_FREE char *table = whole_file("tests/unit/neoset/replay/traces/expected.tsv", NULL);
     int64_t tolerance_us = story->tolerance_ms ? story->tolerance_ms * US_PER_MS : TOLERANCE_US;
     for (size_t i = 0; i < result.patch_count; i++) {
         CLEANUP_FREE char *expected = expectation_of(table, story->name, result.patches[i].generation);

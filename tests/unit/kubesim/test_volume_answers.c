@@ -2,7 +2,7 @@
  *
  * kubesim against what kube-apiserver 1.36.3 and 1.37.2 answered when volumes of StatefulSets were grown on
  * them: each recorded request is sent to a kubesim in the same state, and the two answers are compared
- * (tests/golden/kubesim/volume-answers.jsonl, a case a line; README.md there says what its lines mean).
+ * (tests/data/golden/kubesim/volume-answers.jsonl, a case a line; README.md there says what its lines mean).
  * VOLUME_ANSWERS=part-of-a-name runs some of them and prints both answers where they differ. */
 #include "world.h"
 
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 enum { FILE_MAX = 16 << 20 };
-static const char path[] = "tests/golden/kubesim/volume-answers.jsonl";
+static const char path[] = "tests/data/golden/kubesim/volume-answers.jsonl";
 static const char zero_uid[] = "00000000-0000-0000-0000-000000000000";
 
 /* --- the file ------------------------------------------------------------------------------------------- */

@@ -122,12 +122,12 @@ static void what_matters_makes_a_new_revision(void **state)
                       "\"v\"}]}}"));
 }
 
-/* Recorded from a real API server by tests/schema/record-defaults. */
+/* Recorded from a real API server by tests/e2e/schema/record-defaults. */
 static void what_the_server_fills_in_makes_no_new_revision(void **state)
 {
     (void)state;
-    FILE *inputs = fopen("tests/schema/defaults/inputs.jsonl", "re");
-    FILE *answers = fopen("tests/schema/defaults/answers.jsonl", "re");
+    FILE *inputs = fopen("tests/e2e/schema/defaults/inputs.jsonl", "re");
+    FILE *answers = fopen("tests/e2e/schema/defaults/answers.jsonl", "re");
     assert_non_null(inputs);
     assert_non_null(answers);
     char *asked = NULL, *answered = NULL;
@@ -147,13 +147,13 @@ static void what_the_server_fills_in_makes_no_new_revision(void **state)
     fclose(answers);
 }
 
-/* tests/schema/record-spellings numbers the distinct pods that a real server's dry run returns; 0 is a
+/* tests/e2e/schema/record-spellings numbers the distinct pods that a real server's dry run returns; 0 is a
  * rejection. */
 static void templates_are_equal_exactly_when_the_server_stores_equal_pods(void **state)
 {
     (void)state;
-    FILE *inputs = fopen("tests/schema/defaults/spellings.jsonl", "re");
-    FILE *numbers = fopen("tests/schema/defaults/spellings.pods", "re");
+    FILE *inputs = fopen("tests/e2e/schema/defaults/spellings.jsonl", "re");
+    FILE *numbers = fopen("tests/e2e/schema/defaults/spellings.pods", "re");
     assert_non_null(inputs);
     assert_non_null(numbers);
     static struct {

@@ -2,7 +2,7 @@
  *
  * The recorded stories of a real kubelet: the completion rule tells each of them right, and the simpler rules
  * that others use do not. */
-#include "../../replay/trace.h"
+#include "replay/trace.h"
 #include "whole_file.h"
 
 #include <dirent.h>
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-static const char *folder = "tests/replay/traces";
+static const char *folder = "tests/unit/neoset/replay/traces";
 enum { TOLERANCE_US = 6000 };
 
 static void play(const char *name, trace_rule *rule, struct trace_result *ret)
@@ -189,7 +189,7 @@ static void every_resize_and_sidecar_trace_is_verified_at_the_right_event(void *
 {
     (void)state;
     const char *of_images = folder;
-    folder = "tests/replay/resize-traces";
+    folder = "tests/unit/neoset/replay/resize-traces";
     struct verdicts verdicts = judge(trace_rule_completion, true);
     folder = of_images;
     assert_int_equal(verdicts.right, 26);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The controller with its GitLabCore reconciler on kubesim, in virtual time. Helm replays the recordings of
- * tests/release/renders, which a test may edit. Request bodies are YAML. NEOSET_TEST_LOG=1 prints the log. */
+ * tests/data/release/renders, which a test may edit. Request bodies are YAML. NEOSET_TEST_LOG=1 prints the
+ * log. */
 #pragma once
 
 #include "../neoset/cluster_scene.h"
@@ -149,13 +150,13 @@ static inline void chart_add_backup(const char *version)
 
 static inline void chart_reset(const char *version)
 {
-    fake_helm_bundle_file(lab.scene->world, version, TEXT("tests/release/renders/%s.yaml", version));
+    fake_helm_bundle_file(lab.scene->world, version, TEXT("tests/data/release/renders/%s.yaml", version));
 }
 
 /* Bundles the recording of 9.9.1 as another version. */
 static inline void chart_copy(const char *version)
 {
-    fake_helm_bundle_file(lab.scene->world, version, "tests/release/renders/9.9.1.yaml");
+    fake_helm_bundle_file(lab.scene->world, version, "tests/data/release/renders/9.9.1.yaml");
     chart_replace(version, "9.9.1", version);
 }
 

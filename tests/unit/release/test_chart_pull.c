@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Timing and caching of pulls, in virtual time. tests/release/pulls covers real signatures and real HTTPS. */
+/* Timing and caching of pulls, in virtual time. tests/data/release/pulls covers real signatures and real
+ * HTTPS. */
 #include "chart_scene.h"
 
 #include "gitlab/release/chart/shared.h"

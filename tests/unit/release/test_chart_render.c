@@ -177,7 +177,7 @@ static void test_bundled_versions(UNUSED void **state)
     env_sim_file_put(scene.env, "/charts/gitlab-9.10.0.tgz",
                      env_sim_file_get(scene.env, "/charts/gitlab-9.8.4.tgz"));
     assert_fails("9.10.0", "RenderFailed", "is for version 9.8.4");
-    fake_helm_bundle_file(scene.env, "9.10.0", "tests/release/renders/9.9.1.yaml");
+    fake_helm_bundle_file(scene.env, "9.10.0", "tests/data/release/renders/9.9.1.yaml");
     assert_renders("9.10.0");
 }
 

@@ -241,7 +241,7 @@ static void report_secrets(const char *ready, int generation)
 
 SCENARIO(nothing_happens_until_the_gitlabsecrets_is_ready)
 {
-    fake_helm_bundle_file(lab.scene->world, "9.9.1", "tests/release/renders/secrets.yaml");
+    fake_helm_bundle_file(lab.scene->world, "9.9.1", "tests/data/release/renders/secrets.yaml");
     begin_install("9.9.1");
     run_for(30);
     report_secrets("True", 0);

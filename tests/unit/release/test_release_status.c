@@ -200,7 +200,7 @@ SCENARIO(a_registry_migration_is_neither_deleted_nor_overlapped)
 
 SCENARIO(another_build_of_the_same_version_is_applied)
 {
-    fake_helm_bundle_file(lab.scene->world, "9.9.1+patched", "tests/release/renders/9.9.1.yaml");
+    fake_helm_bundle_file(lab.scene->world, "9.9.1+patched", "tests/data/release/renders/9.9.1.yaml");
     chart_replace("9.9.1+patched", "app:v18.9.1", "app:patched");
     install("9.9.1");
     set_version("9.9.1+patched");

@@ -426,7 +426,7 @@ SCENARIO(a_newer_patch_replaces_a_hop_that_cannot_finish)
     assert_waits_in("PostMigrations");
     set_version("9.9.2"); /* which does not exist yet */
     assert_waits_in("PostMigrations");
-    fake_helm_bundle_file(lab.scene->world, "9.9.2", "tests/release/renders/9.9.1.yaml");
+    fake_helm_bundle_file(lab.scene->world, "9.9.2", "tests/data/release/renders/9.9.1.yaml");
     chart_replace("9.9.2", "9-9-1", "9-9-2");
     chart_replace("9.9.2", "v18.9.1", "v18.9.2");
     hold_migrations("9.9.2");

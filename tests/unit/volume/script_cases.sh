@@ -8,7 +8,7 @@
 set -u
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 build=$(cd "${NEOSET_BUILD:-$top/build/gcc}" && pwd)
-cases=$top/tests/volume/cases
+cases=$top/tests/unit/volume/cases
 server=fake
 if [ "${1:-}" = --kubesim ]; then
     server=kubesim
@@ -417,7 +417,7 @@ run_slips() {
 
 # The sizes of jq are those of the reference implementation.
 run_quantities() {
-    local table=$top/tests/volume/quantity.tsv
+    local table=$top/tests/unit/volume/quantity.tsv
     run=$work/quantities
     mkdir -p "$run"
     : >"$run/out"
@@ -453,7 +453,7 @@ if [ -z "$pattern" ] && [ "$server" = fake ]; then
         run_scenes
         run_slips
     done
-    [ ! -e "$top/tests/volume/quantity.tsv" ] || run_quantities
+    [ ! -e "$top/tests/unit/volume/quantity.tsv" ] || run_quantities
 fi
 if [ "$skipped" -gt 0 ]; then
     echo "$passed passed, $failed failed, $skipped skipped"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The table of cases (tests/volume/cases, see its README) through volume_decide, a NeoSet's planner and the
- * survey of a GitLabCore. */
+ * The table of cases (tests/unit/volume/cases, see its README) through volume_decide, a NeoSet's planner and
+ * the survey of a GitLabCore. */
 #include "base/json_make.h"
 #include "gitlab/release/plan/volumes.h"
 #include "neoset/client/forecast.h"
@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#define CASES "tests/volume/cases"
+#define CASES "tests/unit/volume/cases"
 
 enum { CASES_MIN = 60 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The Job that runs the resize script, and its identity: tests/golden/volume/job.yaml, with the script and
- * the hash left out. */
+ * The Job that runs the resize script, and its identity: tests/data/golden/volume/job.yaml, with the script
+ * and the hash left out. */
 #include "base/yaml.h"
 #include "ctl/shared/yaml.h"
 #include "env/file.h"
@@ -104,7 +104,7 @@ static void they_are_as_the_golden_file(void **state)
         buf_add_text(&text, "---\n");
         ctl_yaml_print(&text, object);
     }
-    assert_int_equal(real_read_file(NULL, "tests/golden/volume/job.yaml", &wanted, NULL), 0);
+    assert_int_equal(real_read_file(NULL, "tests/data/golden/volume/job.yaml", &wanted, NULL), 0);
     assert_string_equal(buf_text(&text), buf_text(&wanted));
 }
 

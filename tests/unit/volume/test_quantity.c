@@ -51,7 +51,7 @@ static void print_difference(void *context, size_t line, const char *sentence)
 static void reads_as_the_reference_does(void **state)
 {
     (void)state;
-    CLEANUP_FREE char *text = whole_file("tests/volume/quantity.tsv", NULL);
+    CLEANUP_FREE char *text = whole_file("tests/unit/volume/quantity.tsv", NULL);
     struct quantity_table_result result;
     quantity_table_check(text, print_difference, NULL, &result);
     assert_int_equal(result.failed, 0);

@@ -4,7 +4,7 @@
  *
  * The kubelet posts status only when a pod sync begins, and it kills, pulls and starts within that sync. So
  * status can show a dead container as running and ready. Each simpler rule (a new imageID, the image's name,
- * a new containerID) has a counterexample in tests/replay/traces. These four conditions must hold:
+ * a new containerID) has a counterexample in tests/unit/neoset/replay/traces. Four conditions must hold:
  *
  * 1. The kubelet has observed the spec: observedGeneration equals generation.
  *

@@ -3,8 +3,8 @@
  * Verifies from one version of a pod that a change of its CPU or memory is in force. No I/O.
  *
  * A pod can be Ready, report its new limit and still be killed at the old one: up to 1.36 the kubelet raises
- * the pod's own cgroup only while it resizes a running container. tests/replay/resize-traces has the cases.
- * These four conditions must hold:
+ * the pod's own cgroup only while it resizes a running container. tests/unit/neoset/replay/resize-traces has
+ * the cases. These four conditions must hold:
  *
  * 1. The kubelet has observed the spec.
  * 2. There is no PodResizePending or PodResizeInProgress condition. Their own observedGeneration lags.
