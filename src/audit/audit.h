@@ -7,7 +7,6 @@
  * is written (the reader sees to that). */
 #pragma once
 
-#include "audit/lists.h"
 #include "base/json.h"
 #include "base/time_text.h"
 #include "cli/sheet.h"

@@ -26,10 +26,7 @@ static int set_text(struct error **err, enum error_code code, char *text)
 
 int error_set(struct error **err, enum error_code code, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    char *text = xvasprintf(format, args);
-    va_end(args);
+    char *text = FORMAT_ARGUMENTS(format);
     return set_text(err, code, text);
 }
 
@@ -38,10 +35,7 @@ int error_wrap(struct error **err, int result, const char *format, ...)
     PRE(result < 0);
     if (!err || !*err)
         return result;
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *context = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *context = FORMAT_ARGUMENTS(format);
     char *joined = xasprintf("%s: %s", context, (*err)->text);
     free((*err)->text);
     (*err)->text = joined;
@@ -78,10 +72,7 @@ static enum error_code code_of_errno(int errno_value)
 
 int error_set_errno(struct error **err, int errno_value, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *context = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *context = FORMAT_ARGUMENTS(format);
     return set_text(err, code_of_errno(errno_value), xasprintf("%s: %s", context, strerror(errno_value)));
 }
 

@@ -7,7 +7,7 @@
  * The library never prints errors: only src/cmd does. */
 #pragma once
 
-#include "base/alloc.h"
+#include "base/lists.h"
 
 #define ERROR_CODES(X)                                                                                       \
     X(FAILED, "failed")                                                                                      \

@@ -53,15 +53,29 @@ char *json_print_sorted(const cJSON *tree);
  * are left out. object: NULL and what is no object have none. */
 char *json_print_members(const cJSON *object, const char *const *keys, size_t count);
 
-/* Member by exact key, or NULL when object is NULL, not an object, or lacks it, or key is NULL (that of an
- * array's item). */
-cJSON *json_get(const cJSON *object, const char *key);
-/* Nested members: json_path(pod, "metadata", "labels", NULL). */
+/* The member at a path of exact keys: json_get(pod, "metadata", "labels"). NULL if any object on the way is
+ * NULL, is no object or lacks its key, or if a key is NULL (that of an array's item). */
+#define json_get(object, ...) json_walk((object), JSON_KEYS(__VA_ARGS__))
+/* The string there, owned by the tree; NULL when absent or not a string. */
+#define json_str(object, ...) json_walk_str((object), JSON_KEYS(__VA_ARGS__))
+#define JSON_KEYS(...) (const char *const[]){__VA_ARGS__}, ARRAY_SIZE(((const char *const[]){__VA_ARGS__}))
+cJSON *json_walk(const cJSON *object, const char *const *keys, size_t count);
+const char *json_walk_str(const cJSON *object, const char *const *keys, size_t count);
+/* Prefer json_get(). These end at the first NULL, so a key that is NULL gives its parent. */
 cJSON *json_path(const cJSON *object, ...) __attribute__((sentinel));
-/* The string at key, owned by the tree; NULL when absent or not a string. */
-const char *json_str(const cJSON *object, const char *key);
-/* Nested: the string at the path, or NULL. */
 const char *json_path_str(const cJSON *object, ...) __attribute__((sentinel));
+
+/* As in base/lists.h, for the items of an array or the members of an object. The container may be NULL. */
+#define JSON_EACH(item, container) for (const cJSON *item = json_first(container); item; item = item->next)
+#define JSON_EACH_MUTABLE(item, container) for (cJSON *item = json_first(container); item; item = item->next)
+#define JSON_FIND(item, container, condition)                                                                \
+    FIRST_OF(const cJSON, item, JSON_EACH (item, container), condition)
+#define JSON_ANY(item, container, condition) (JSON_FIND(item, container, condition) != NULL)
+static inline cJSON *json_first(const cJSON *container)
+{
+    return container ? container->child : NULL;
+}
+
 /* True and *ret set when key holds an integer in the range of int64 (also above 2^53). */
 bool json_int64(const cJSON *object, const char *key, int64_t *ret);
 /* The integer at key, or fallback when absent or not an integer. */

@@ -18,10 +18,7 @@ static struct json_index_entry *find(const struct json_index *index, const char 
 
 void json_index_add(struct json_index *index, const cJSON *node, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *key = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *key = FORMAT_ARGUMENTS(format);
     struct json_index_entry *entry = find(index, key);
     if (!entry) {
         entry = xcalloc(1, sizeof *entry);
@@ -33,10 +30,7 @@ void json_index_add(struct json_index *index, const cJSON *node, const char *for
 
 struct json_nodes json_index_find(const struct json_index *index, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *key = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *key = FORMAT_ARGUMENTS(format);
     const struct json_index_entry *entry = find(index, key);
     return entry ? entry->nodes : (struct json_nodes){0};
 }

@@ -74,8 +74,7 @@ static cJSON *make_array(struct maker *maker)
 static cJSON *make_bare_word(struct maker *maker)
 {
     CLEANUP_FREE char *word = take_bare_word(maker);
-    bool is_json = str_equal(word, "true") || str_equal(word, "false") || str_equal(word, "null") ||
-                   strspn(word, "0123456789") == strlen(word);
+    bool is_json = IS_ONE_OF(word, "true", "false", "null") || strspn(word, "0123456789") == strlen(word);
     if (!is_json)
         return json_new_str(word);
     cJSON *value = NULL;

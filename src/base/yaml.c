@@ -47,10 +47,7 @@ static int bad(const struct reader *reader, const yaml_event_t *event, const cha
 
 static int bad(const struct reader *reader, const yaml_event_t *event, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *what = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *what = FORMAT_ARGUMENTS(format);
     return error_set(reader->err, ERROR_INVALID, "%s, line %zu: %s", reader->name, event->start_mark.line + 1,
                      what);
 }
@@ -116,8 +113,7 @@ static void measure(const cJSON *node, int height, struct extent *extent)
         extent->text_bytes += strlen(node->valuestring);
     if (node->string)
         extent->text_bytes += strlen(node->string);
-    const cJSON *child;
-    cJSON_ArrayForEach (child, node)
+    JSON_EACH (child, node)
         measure(child, height, extent);
 }
 
@@ -197,12 +193,12 @@ static int read_tagged(const struct reader *reader, const yaml_event_t *event, c
                  {TAG("bool"), YAML_BOOL},
                  {TAG("int"), YAML_INT},
                  {TAG("float"), YAML_FLOAT}};
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
-        if (strcmp(tag, known[i].tag) != 0)
+    EACH (item, known, ARRAY_SIZE(known)) {
+        if (strcmp(tag, item->tag) != 0)
             continue;
         enum yaml_kind kind;
         CLEANUP_JSON cJSON *node = yaml_resolve(text, &kind);
-        bool fits = kind == known[i].kind || (kind == YAML_INT && known[i].kind == YAML_FLOAT);
+        bool fits = kind == item->kind || (kind == YAML_INT && item->kind == YAML_FLOAT);
         if (!node || !fits)
             return bad(reader, event, "'%.60s' does not match its tag", text);
         *ret = STEAL(node);
@@ -353,8 +349,7 @@ static int merge(struct reader *reader, const yaml_event_t *event, struct mappin
         return 0;
     }
     bool good = cJSON_IsArray(source);
-    cJSON *item;
-    cJSON_ArrayForEach (item, source)
+    JSON_EACH_MUTABLE (item, source)
         good = good && cJSON_IsObject(item);
     if (!good)
         return bad(reader, event, "<< needs a mapping or a list of mappings");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "bridge/files.h"
 
-#include "base/alloc.h"
+#include "base/lists.h"
 
 static const unsigned char api_js[] = {
 #embed "page/api.js" suffix(, 0)
@@ -62,8 +62,5 @@ static const struct bridge_file files[] = {
 
 const struct bridge_file *bridge_file_find(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(files); i++)
-        if (str_equal(files[i].name, name))
-            return &files[i];
-    return NULL;
+    return FIND(file, files, ARRAY_SIZE(files), str_equal(file->name, name));
 }

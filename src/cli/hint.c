@@ -80,10 +80,7 @@ void hint_add_message(struct buf *out, const char *message)
 
 void hint_add_line(struct buf *out, const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    CLEANUP_FREE char *line = xvasprintf(format, arguments);
-    va_end(arguments);
+    CLEANUP_FREE char *line = FORMAT_ARGUMENTS(format);
     hint_add_message(out, line);
     buf_add_char(out, '\n');
 }

@@ -80,8 +80,7 @@ void log_fields(const struct log *log, int64_t wall_us, enum log_level level, co
         write_json(&line, time, level, object, cut);
     else
         write_text(&line, time, level, object, cut);
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, fields)
+    JSON_EACH (field, fields)
         write_field(&line, log->format, field);
     buf_add_text(&line, log->format == LOG_JSON ? "}\n" : "\n");
     fputs(buf_text(&line), stderr);

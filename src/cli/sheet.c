@@ -303,10 +303,10 @@ static void add_csv_header(struct buf *out, const struct sheet *sheet)
 {
     /* Excel reads a file as UTF-8 only if it begins with a byte order mark. */
     const char *separator = sheet->look.csv_for_spreadsheet ? "\xef\xbb\xbf" : "";
-    for (size_t i = 0; i < sheet->count; i++) {
-        if (!(sheet->columns[i].where & IN_DATA))
+    EACH (column, sheet->columns, sheet->count) {
+        if (!(column->where & IN_DATA))
             continue;
-        buf_addf(out, "%s\"%s\"", separator, sheet->columns[i].name);
+        buf_addf(out, "%s\"%s\"", separator, column->name);
         separator = ",";
     }
     buf_add_text(out, "\r\n");

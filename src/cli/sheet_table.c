@@ -319,12 +319,12 @@ void sheet_table_row(struct sheet *sheet, const struct sheet_cell *cells)
     for (size_t i = 0; sheet->look.format == SHEET_SHORT && i < table->count; i++)
         if (table->shown[i].column->type == SHEET_TIME && cells[table->shown[i].index].is_set)
             mark_day(sheet, cells[table->shown[i].index].number);
-    for (size_t i = 0; i < table->count; i++) {
-        const struct sheet_cell *cell = &cells[table->shown[i].index];
+    EACH_MUTABLE (item, table->shown, table->count) {
+        const struct sheet_cell *cell = &cells[item->index];
         size_t start = table->held.length;
-        hold_cell(sheet, table->shown[i].column, cell);
+        hold_cell(sheet, item->column, cell);
         if (!table->is_streaming)
-            measure(&table->shown[i], buf_text(&table->held) + start);
+            measure(item, buf_text(&table->held) + start);
         buf_add_char(&table->held, '\0');
         buf_add_char(&table->tones, (char)cell->tone);
     }
@@ -355,8 +355,8 @@ void sheet_table_end(struct sheet *sheet)
     if (table->is_short && !table->is_streaming)
         leave_out_constant_columns(table);
     sheet_table_release(sheet);
-    for (size_t i = 0; i < table->count; i++)
-        free(table->shown[i].first);
+    EACH (item, table->shown, table->count)
+        free(item->first);
     buf_done(&table->held);
     buf_done(&table->tones);
     free(table);

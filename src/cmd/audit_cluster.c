@@ -23,10 +23,8 @@ static const struct {
     {"dir", "--dir"},
 };
 
-static int produce_backup(void *path, const char *query, download_write *write, void *client,
-                          struct error **err)
+static int produce_backup(void *path, const char *, download_write *write, void *client, struct error **err)
 {
-    (void)query;
     CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
     int r = journal_reader_open(path, &reader, err);
     return r < 0 ? r : journal_backup_stream(reader, write, client, err);
@@ -71,8 +69,8 @@ bool audit_defaults_to_file(const struct options *options)
 
 bool audit_has_cluster_flag(const struct options *options)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(cluster_flags); i++)
-        if (option_is_given(options, cluster_flags[i].name))
+    EACH (cluster_flag, cluster_flags, ARRAY_SIZE(cluster_flags))
+        if (option_is_given(options, cluster_flag->name))
             return true;
     return option_flag(options, "from-cluster");
 }
@@ -134,14 +132,13 @@ int audit_exec_history(const struct options *options, int argc, char **argv, str
         xcalloc((size_t)argc + 2 * ARRAY_SIZE(cluster_flags) + 2, sizeof *words);
     size_t count = 0;
     words[count++] = history;
-    for (size_t i = 0; i < ARRAY_SIZE(cluster_flags); i++) {
-        const char *value = option_text(options, cluster_flags[i].name);
+    EACH (cluster_flag, cluster_flags, ARRAY_SIZE(cluster_flags)) {
+        const char *value = option_text(options, cluster_flag->name);
         if (!value)
             continue;
         if (!*value)
-            return error_set(err, ERROR_USAGE, "--%s is empty: give a value, or omit it",
-                             cluster_flags[i].name);
-        words[count++] = cluster_flags[i].history_flag;
+            return error_set(err, ERROR_USAGE, "--%s is empty: give a value, or omit it", cluster_flag->name);
+        words[count++] = cluster_flag->history_flag;
         words[count++] = value;
     }
     words[count++] = "--";

@@ -57,10 +57,10 @@ static void offer_from_journals(const struct options *options, struct offers *of
                                            .newest_first = true};
     struct audit audit = {0};
     (void)audit_options_open(options, NULL, &audit, NULL);
-    for (size_t i = 0; i < audit.count; i++) {
-        (void)journal_read_operations(audit.journals[i].reader, &owners, offer_owner, offers, NULL);
+    EACH (journal, audit.journals, audit.count) {
+        (void)journal_read_operations(journal->reader, &owners, offer_owner, offers, NULL);
         if (*offers->typed)
-            (void)journal_read_entries(audit.journals[i].reader, &targets, offer_target, offers, NULL);
+            (void)journal_read_entries(journal->reader, &targets, offer_target, offers, NULL);
     }
     audit_close(&audit);
 }
@@ -82,9 +82,8 @@ static void offer_from_cluster(const struct options *options, struct offers *off
         query.count = 1;
     }
     CLEANUP_JSON cJSON *names_by_kind = ctl_list_names(&query);
-    const cJSON *names = NULL, *name = NULL;
-    cJSON_ArrayForEach (names, names_by_kind)
-        cJSON_ArrayForEach (name, names)
+    JSON_EACH (names, names_by_kind)
+        JSON_EACH (name, names)
             if (!offer_object(offers, names->string, name->valuestring))
                 return;
 }

@@ -24,8 +24,8 @@ static void require(struct extract_scope *scope, const char *namespace, int64_t 
 static int64_t first_sign_us(const struct whole_operation *operation)
 {
     int64_t since_us = MIN(operation_edit_us(operation), operation->record.begun_us);
-    for (size_t i = 0; i < operation->notes.outage_count; i++)
-        since_us = MIN(since_us, operation->notes.outages[i].down_us);
+    EACH (outage, operation->notes.outages, operation->notes.outage_count)
+        since_us = MIN(since_us, outage->down_us);
     return since_us;
 }
 
@@ -130,7 +130,7 @@ char *audit_next_scope(struct audit *audit, const struct options *options, const
                        const char *fetched)
 {
     const char *command = option_command_name(options);
-    if (str_equal(command, "verify") || str_equal(command, "tail"))
+    if (IS_ONE_OF(command, "verify", "tail"))
         return NULL;
     /* Before the first fetch, only the user's own --journal files are open. One that a controller wrote is a
      * backup. Comparing it with the cluster's journal needs the hash chain, which has gaps in an extract. */
@@ -142,14 +142,12 @@ char *audit_next_scope(struct audit *audit, const struct options *options, const
         (extract_scope_parse(fetched, &scope, NULL) < 0 || audit_check_objects(audit, filter, NULL) < 0))
         return NULL;
     bool is_postmortem = str_equal(command, "postmortem");
-    bool takes_id = is_postmortem || str_equal(command, "show") || str_equal(command, "timeline");
+    bool takes_id = is_postmortem || IS_ONE_OF(command, "show", "timeline");
     /* To find incidents, incidents_read() reads NOTE_SEARCH_US beyond the range. The extract needs that too,
      * on top of MARGIN_US. */
     const char *table = option_argument(options, 0);
-    bool has_incidents = !str_equal(command, "export") || str_equal(table, "incidents") ||
-                         str_equal(table, "events") || str_equal(table, "outages") ||
-                         str_equal(table, "operations") || str_equal(table, "phases") ||
-                         str_equal(table, "components");
+    bool has_incidents = !str_equal(command, "export") || IS_ONE_OF(table, "incidents", "events", "outages",
+                                                                    "operations", "phases", "components");
     int64_t extra_us = has_incidents ? NOTE_SEARCH_US : 0;
     int r = 0;
     if (takes_id && option_argument(options, 0))

@@ -21,10 +21,8 @@ static int add(struct manager *manager, const struct controller_settings *settin
     return 0;
 }
 #else
-static int add(struct manager *manager, const struct controller_settings *settings, struct error **err)
+static int add(struct manager *manager, const struct controller_settings *, struct error **)
 {
-    (void)settings;
-    (void)err;
     manager_report(manager, REPORT_WARNING, NULL,
                    "ENABLE_BRIDGE is ignored: this program was built with BRIDGE=0");
     return 0;

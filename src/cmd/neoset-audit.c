@@ -33,9 +33,8 @@ enum {
 
 static volatile sig_atomic_t was_interrupted;
 
-static void on_interrupt(int signal_number)
+static void on_interrupt(int)
 {
-    (void)signal_number;
     was_interrupted = 1;
 }
 
@@ -88,8 +87,8 @@ static int look_of(const struct options *options, struct sheet_look *ret, struct
 
 static void suggest_neosetctl_journal(const struct options *options, const struct audit *audit)
 {
-    for (size_t i = 0; i < audit->count; i++)
-        if (str_ends_with(audit->journals[i].meta->path, "neosetctl.db"))
+    EACH (journal, audit->journals, audit->count)
+        if (str_ends_with(journal->meta->path, "neosetctl.db"))
             return;
     CLEANUP_FREE char *own = state_path_neosetctl(1);
     /* --journal replaces the default journal, so that must then be named too. */
@@ -123,7 +122,7 @@ static bool asks_for_faults(const struct options *options)
 {
     const char *command = option_command_name(options);
     const char *what = str_equal(command, "export") ? option_argument(options, 0) : command;
-    return str_equal(what, "in-doubt") || str_equal(what, "failovers") || str_equal(what, "overlaps");
+    return IS_ONE_OF(what, "in-doubt", "failovers", "overlaps");
 }
 
 /* --- commands --------------------------------------------------------------------------------------- */
@@ -135,9 +134,9 @@ static int run_export(struct audit *audit, const struct options *options, const 
     if (!str_equal(what, "operations") && (filter->is_troubled || filter->reason || filter->actor))
         return error_set(err, ERROR_USAGE,
                          "--troubled, --reason and --actor select operations: use `export operations`");
-    for (size_t i = 0; i < audit_export_count; i++)
-        if (str_equal(what, audit_exports[i].name))
-            return audit_exports[i].run(audit, filter, err);
+    EACH (audit_export, audit_exports, audit_export_count)
+        if (str_equal(what, audit_export->name))
+            return audit_export->run(audit, filter, err);
     CLEANUP_FREE char *names = audit_export_names();
     return error_set(err, ERROR_USAGE, "export takes one of %s, not %s", names, what);
 }
@@ -235,9 +234,8 @@ static int run_in_doubt(struct audit *audit, const struct options *options, cons
     return r;
 }
 
-static void show_progress(void *context, const char *stage, int64_t done, int64_t total)
+static void show_progress(void *, const char *stage, int64_t done, int64_t total)
 {
-    (void)context;
     if (stage)
         fprintf(stderr, "\r%s: %s %3d %%\x1b[K", audit_program.name, stage,
                 total > 0 ? (int)(100 * MIN(done, total) / total) : 0);
@@ -315,9 +313,8 @@ static int check_cursor_folder(const char *path, struct error **err)
 }
 
 /* Sleeps until the next poll. Returns false after a stop signal, or if the reader of stdout has closed it. */
-static bool wait_a_moment(void *context)
+static bool wait_a_moment(void *)
 {
-    (void)context;
     struct pollfd output = {.fd = STDOUT_FILENO};
     int ready = poll(&output, 1, POLL_MS);
     bool nobody_reads = ready > 0 && (output.revents & (POLLERR | POLLHUP)) != 0;
@@ -407,10 +404,9 @@ static int open_journals(const struct options *options, struct audit *audit, str
     int r = audit_options_open(options, NULL, audit, err);
     for (int i = 0; i < option_count(options, "live"); i++)
         audit_assume_live(audit, option_text_at(options, "live", i));
-    for (size_t i = 0; i < audit->count; i++)
-        if (audit->journals[i].meta->is_extract && !audit->journals[i].meta->lives)
-            audit_say(audit, "%s is an extract: it lacks other namespaces and times",
-                      audit->journals[i].meta->path);
+    EACH (journal, audit->journals, audit->count)
+        if (journal->meta->is_extract && !journal->meta->lives)
+            audit_say(audit, "%s is an extract: it lacks other namespaces and times", journal->meta->path);
     return r;
 }
 

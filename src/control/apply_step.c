@@ -7,7 +7,7 @@
 
 const cJSON *apply_step_entry(const cJSON *object, const char *field_manager)
 {
-    return kube_fields_entry(json_path(object, "metadata", "managedFields", NULL), field_manager, "Apply");
+    return kube_fields_entry(json_get(object, "metadata", "managedFields"), field_manager, "Apply");
 }
 
 const char *apply_step_time(const cJSON *object, const char *field_manager)

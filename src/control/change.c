@@ -28,7 +28,7 @@ static void add_text(cJSON *object, const char *key, const char *text)
 
 static const cJSON *entries_of(const cJSON *object)
 {
-    return json_path(object, "metadata", "managedFields", NULL);
+    return json_get(object, "metadata", "managedFields");
 }
 
 /* 0 if it has none, as after a write to the scale subresource. */
@@ -47,8 +47,7 @@ static bool is_status(const cJSON *entry)
 static int64_t newest_write_us(const cJSON *object)
 {
     int64_t newest_us = 0;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries_of(object))
+    JSON_EACH (entry, entries_of(object))
         if (!is_status(entry))
             newest_us = MAX(newest_us, time_of(entry));
     return newest_us;
@@ -59,9 +58,8 @@ static int64_t earliest_edit_us(const cJSON *object)
 {
     if (json_int64_or(json_get(object, "status"), "observedGeneration", 0) >= kube_object_generation(object))
         return 0;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries_of(object))
-        if (json_path(entry, "fieldsV1", "f:status", "f:observedGeneration", NULL))
+    JSON_EACH (entry, entries_of(object))
+        if (json_get(entry, "fieldsV1", "f:status", "f:observedGeneration"))
             return time_of(entry);
     return 0;
 }
@@ -70,10 +68,9 @@ static void take_managers(struct change *change, const cJSON *object, int64_t la
 {
     int64_t earliest_us = change->seen_us ? 0 : earliest_edit_us(object);
     int writers = 0;
-    const cJSON *entry = NULL;
     change->has_managed_fields = entries_of(object) != NULL;
     change->managers = json_new_array();
-    cJSON_ArrayForEach (entry, entries_of(object)) {
+    JSON_EACH (entry, entries_of(object)) {
         int64_t at_us = time_of(entry);
         if (is_status(entry) || !json_str(entry, "manager") || (at_us && at_us < earliest_us))
             continue;
@@ -96,18 +93,14 @@ void change_keep_managers(struct change *change, int64_t since_us, int64_t until
 
 bool change_is_by_deployment(const struct change *change, const char *manager)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, change->managers)
-        if (str_equal(json_str(entry, "manager"), manager) &&
-            json_path(entry, "fieldsV1", "f:metadata", "f:labels", "f:" CHART_LABEL, NULL))
-            return true;
-    return false;
+    return JSON_ANY(entry, change->managers,
+                    str_equal(json_str(entry, "manager"), manager) &&
+                        json_get(entry, "fieldsV1", "f:metadata", "f:labels", "f:" CHART_LABEL));
 }
 
 void change_attribute_by_mark(const struct change *change, const char *field, cJSON *detail)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, change->managers) {
+    JSON_EACH (entry, change->managers) {
         if (json_get(detail, HISTORY_CHANGED_US) || !time_of(entry) ||
             !json_path(entry, "fieldsV1", "f:metadata", "f:annotations", field, NULL))
             continue;
@@ -130,10 +123,10 @@ static uint32_t hash_cause(const char *cause)
 
 static const cJSON *cause_entry(const cJSON *object)
 {
-    const cJSON *entry = NULL, *found = NULL;
+    const cJSON *found = NULL;
     int owners = 0;
-    cJSON_ArrayForEach (entry, entries_of(object))
-        if (json_path(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" CHANGE_CAUSE_ANNOTATION, NULL))
+    JSON_EACH (entry, entries_of(object))
+        if (json_get(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" CHANGE_CAUSE_ANNOTATION))
             found = owners++ == 0 ? entry : NULL;
     return found;
 }
@@ -338,8 +331,7 @@ static cJSON *finish(struct description *description)
     const struct change *change = description->change;
     add_actor(description, change->writer);
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
-    const cJSON *actor = NULL;
-    cJSON_ArrayForEach (actor, description->actors)
+    JSON_EACH (actor, description->actors)
         buf_addf(&names, "%s%s", names.length ? ", " : "", actor->valuestring);
     json_delete(description->actors);
     add_text(description->detail, HISTORY_ACTOR, buf_text(&names));
@@ -371,10 +363,10 @@ cJSON *change_describe(const struct change *change, const cJSON *before, const c
 cJSON *change_describe_whole(const struct change *change)
 {
     struct description description = begin(change);
-    const cJSON *entry = NULL, *only = NULL;
+    const cJSON *only = NULL;
     int owners = 0;
-    cJSON_ArrayForEach (entry, change->managers)
-        if (json_path(entry, "fieldsV1", "f:spec", NULL))
+    JSON_EACH (entry, change->managers)
+        if (json_get(entry, "fieldsV1", "f:spec"))
             only = owners++ == 0 ? entry : NULL;
     if (!change->writer)
         add_actor(&description, only);

@@ -94,8 +94,7 @@ int preconditions_check_orphan_delete(const cJSON *body, bool dry_run, struct er
 {
     static const char *const members[] = {"apiVersion", "kind", "preconditions", "propagationPolicy",
                                           "dryRun"};
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, body) {
+    JSON_EACH (member, body) {
         size_t i = 0;
         while (i < ARRAY_SIZE(members) && strcmp(members[i], member->string) != 0)
             i++;
@@ -139,7 +138,7 @@ int preconditions_check(enum step_kind kind, const char *name, const char *bytes
     if (is_method(kind, "PATCH"))
         return check_pair(json_get(body, "metadata"), "a patch", err);
     if (kind == STEP_EVICT)
-        return check_pair(json_path(body, "deleteOptions", "preconditions", NULL), "an eviction", err);
+        return check_pair(json_get(body, "deleteOptions", "preconditions"), "an eviction", err);
     if (kind == STEP_ORPHAN_DELETE)
         return preconditions_check_orphan_delete(body, false, err);
     ENSURE(is_method(kind, "DELETE"));

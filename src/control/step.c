@@ -98,7 +98,7 @@ static char *with_step_member(const char *text, const char *key)
 void step_stamp_in_place(cJSON *body, const char *key)
 {
     step_stamp_annotation(body, key);
-    cJSON *annotations = json_path(body, "metadata", "annotations", NULL);
+    cJSON *annotations = json_get(body, "metadata", "annotations");
     const char *state = json_str(annotations, STEP_STATE_ANNOTATION);
     if (!state)
         return;
@@ -110,8 +110,7 @@ void step_stamp_in_place(cJSON *body, const char *key)
 
 void step_stamp_gate(cJSON *body, const char *key)
 {
-    cJSON *condition = NULL;
-    cJSON_ArrayForEach (condition, json_path(body, "status", "conditions", NULL)) {
+    JSON_EACH_MUTABLE (condition, json_get(body, "status", "conditions")) {
         if (!str_equal(json_str(condition, "type"), STEP_GATE_CONDITION))
             continue;
         const char *message = json_str(condition, "message");
@@ -125,10 +124,8 @@ void step_stamp_gate(cJSON *body, const char *key)
     UNREACHABLE(); /* a gate step without the gate's condition */
 }
 
-void step_stamp_none(cJSON *body, const char *key)
+void step_stamp_none(cJSON *, const char *)
 {
-    (void)body;
-    (void)key;
 }
 
 /* --- requests ------------------------------------------------------------------------------------------- */

@@ -25,20 +25,19 @@ struct edit {
 
 static const cJSON *containers_of(const cJSON *set, size_t list)
 {
-    return json_path(set, "spec", "template", "spec", container_lists[list], NULL);
+    return json_get(set, "spec", "template", "spec", container_lists[list]);
 }
 
 static bool is_paused(const cJSON *set)
 {
-    return json_bool_or(json_path(set, "spec", "updateStrategy", NULL), "pause", false);
+    return json_bool_or(json_get(set, "spec", "updateStrategy"), "pause", false);
 }
 
 static int check_container(const cJSON *set, const char *wanted, struct error **err)
 {
     CLEANUP_BUF struct buf names = BUF_INIT(TEXT_MAX);
     for (size_t i = 0; i < ARRAY_SIZE(container_lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, containers_of(set, i)) {
+        JSON_EACH (container, containers_of(set, i)) {
             const char *name = json_str(container, "name");
             if (str_equal(wanted, name) || str_equal(wanted, "*"))
                 return 0;
@@ -58,8 +57,7 @@ static int check(const struct edit *edit, const cJSON *set, struct error **err)
         return error_set(err, ERROR_REFUSED,
                          "the adoption of %s is unfinished: run `neosetctl adopt statefulset/%s -n %s` first",
                          name, name, kube_object_namespace(set));
-    const cJSON *image = NULL;
-    cJSON_ArrayForEach (image, edit->images) {
+    JSON_EACH (image, edit->images) {
         int r = check_container(set, image->string, err);
         if (r < 0)
             return r;
@@ -78,8 +76,7 @@ static const char *wanted_image(const struct edit *edit, const cJSON *container)
 static cJSON *template_patch(const struct edit *edit, const cJSON *set)
 {
     cJSON *patch = json_new_object();
-    const char *restarted_at =
-        kube_object_annotation(json_path(set, "spec", "template", NULL), EDIT_RESTARTED_AT);
+    const char *restarted_at = kube_object_annotation(json_get(set, "spec", "template"), EDIT_RESTARTED_AT);
     if (!edit->images && !str_equal(restarted_at, edit->restarted_at))
         json_add_str(json_add_object(json_add_object(patch, "metadata"), "annotations"), EDIT_RESTARTED_AT,
                      edit->restarted_at);
@@ -88,8 +85,7 @@ static cJSON *template_patch(const struct edit *edit, const cJSON *set)
         if (!live)
             continue;
         CLEANUP_JSON cJSON *containers = json_copy(live);
-        cJSON *container = NULL;
-        cJSON_ArrayForEach (container, containers) {
+        JSON_EACH_MUTABLE (container, containers) {
             const char *image = wanted_image(edit, container);
             if (image)
                 json_set_str(container, "image", image);
@@ -109,8 +105,7 @@ static bool is_edited(void *context, const cJSON *set)
 static void add_image_changes(cJSON *detail, const struct edit *edit, const cJSON *set)
 {
     for (size_t i = 0; i < ARRAY_SIZE(container_lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, containers_of(set, i)) {
+        JSON_EACH (container, containers_of(set, i)) {
             const char *image = wanted_image(edit, container), *old = json_str(container, "image");
             if (!image || str_equal(image, old))
                 continue;
@@ -147,7 +142,7 @@ static void tell_next(const struct ctl_server *server, const char *name, const c
         buf_add_text(text, "the update strategy is OnDelete: delete each pod to update it\n");
     else if (fact && fact->spec.partition > 0)
         buf_addf(text, "pods below partition %d are not updated\n", fact->spec.partition);
-    const cJSON *turn = json_path(set, "status", "turn", NULL);
+    const cJSON *turn = json_get(set, "status", "turn");
     if (turn_rule_rejects_release(turn_rule_of(json_str(turn, "rule"))))
         hint_add_line(text,
                       "the template has a release that the order was holding back: a failing pod gets it, "

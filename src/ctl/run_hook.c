@@ -32,10 +32,7 @@ struct run {
 
 static __attribute__((format(printf, 2, 3))) void say(const struct run *run, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     run->wanted->say(run->wanted->context, text);
 }
 
@@ -199,7 +196,7 @@ static void print_log(struct run *run)
 static int judge(const struct run *run, struct error **err)
 {
     const cJSON *end = kube_container_terminated(hook_object_status(run->pod));
-    const char *reason = json_path_str(run->pod, "status", "reason", NULL);
+    const char *reason = json_str(run->pod, "status", "reason");
     int code = (int)json_int64_or(end, "exitCode", -1);
     if (reason || !end)
         return error_set(err, ERROR_FAILED, "%s was stopped: %s", run->title,
@@ -234,7 +231,7 @@ static int follow(struct run *run, struct error **err)
         /* The log is read once the pod runs or has stopped. Before that, there is only an init container's
          * log, which matters only if it fails. A quick hook ends without its pod ever being seen Running. */
         bool has_stopped = run->pod && manual_hook_has_stopped(run->pod);
-        bool is_running = str_equal(json_path_str(run->pod, "status", "phase", NULL), "Running");
+        bool is_running = str_equal(json_str(run->pod, "status", "phase"), "Running");
         if (!run->has_log && (has_stopped || is_running) && hook_object_has_log(run->pod))
             print_log(run);
         if (has_stopped)

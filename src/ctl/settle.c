@@ -133,10 +133,8 @@ static bool is_said(void *context, const cJSON *object)
     return str_equal(kube_object_annotation(object, STEP_SETTLE_ANNOTATION), text);
 }
 
-static int fill(void *context, const cJSON *object, struct step_request *request, struct error **err)
+static int fill(void *context, const cJSON *, struct step_request *request, struct error **)
 {
-    (void)object;
-    (void)err;
     const struct ctl_settle *settle = context;
     CLEANUP_FREE char *text = ctl_settle_text(settle);
     request->body = json_new_object();

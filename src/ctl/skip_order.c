@@ -40,7 +40,7 @@ static int choose_mark(struct ctl_server *server, const struct set_view *set, ch
 {
     CLEANUP_JSON cJSON *revisions = NULL;
     CLEANUP_JSON cJSON *group =
-        order_group(json_path(set->object, "spec", "updateStrategy", "order", NULL), set->name);
+        order_group(json_get(set->object, "spec", "updateStrategy", "order"), set->name);
     if (!group)
         return error_set(err, ERROR_REFUSED,
                          "NeoSet %s has no spec.updateStrategy.order that names it. If it waits, see: "

@@ -34,10 +34,7 @@ static struct budget *read_budget(struct ctl_server *server, const char *name)
 
 static bool changes_pod(const struct forecast *forecast, const char *pod)
 {
-    for (size_t i = 0; i < forecast->count; i++)
-        if (str_equal(forecast->rows[i].target, pod))
-            return true;
-    return false;
+    return ANY(row, forecast->rows, forecast->count, str_equal(row->target, pod));
 }
 
 /* Names a pod that will hold up the rollback by using up maxUnavailable, or returns NULL. The forecast misses
@@ -48,8 +45,7 @@ static char *find_unavailable_pod(const struct set_view *set, const struct stand
     CLEANUP_FREE char *example = NULL;
     int unavailable = 0;
     bool needs_room = false;
-    for (size_t i = 0; i < standings->count; i++) {
-        const struct standing *standing = &standings->items[i];
+    EACH (standing, standings->items, standings->count) {
         CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, standing->ordinal);
         if (changes_pod(forecast, pod))
             needs_room |= standing->is_healthy;
@@ -62,8 +58,7 @@ static char *find_unavailable_pod(const struct set_view *set, const struct stand
 static void warn_of_starting_pod(struct ctl_server *server, const struct set_view *set,
                                  const struct standings *standings, const struct forecast *forecast)
 {
-    for (size_t i = 0; i < standings->count; i++) {
-        const struct standing *standing = &standings->items[i];
+    EACH (standing, standings->items, standings->count) {
         if (!standing->is_starting || !changes_pod(forecast, standing->pod->name))
             continue;
         CLEANUP_FREE char *line =
@@ -116,11 +111,9 @@ static char *find_obstacle(struct ctl_server *server, const struct set_view *set
     if (forecast.stops_running_pods)
         warn_of_outage(server, set);
     warn_of_starting_pod(server, set, &standings, &forecast);
-    for (size_t i = 0; i < forecast.count; i++) {
-        const struct forecast_row *row = &forecast.rows[i];
+    EACH (row, forecast.rows, forecast.count)
         if (row->action == FORECAST_HELD || row->action == FORECAST_REFUSED || row->waits)
             return xasprintf("%s: %s", row->target ? row->target : set->name, row->why);
-    }
     return is_under_way ? NULL : find_unavailable_pod(set, &standings, &forecast);
 }
 
@@ -144,12 +137,11 @@ static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, con
 /* Helm and Kustomize prune a ConfigMap or Secret once a release has replaced it with one of another name. */
 static void warn_of_pruned_config(struct ctl_server *server, const cJSON *set, const struct ctl_undo *undo)
 {
-    CLEANUP_FREE char *present = json_print(json_path(set, "spec", "template", NULL));
+    CLEANUP_FREE char *present = json_print(json_get(set, "spec", "template"));
     CLEANUP_JSON cJSON *known = template_required_config(present);
     CLEANUP_JSON cJSON *needed = template_required_config(undo->template_text);
     CLEANUP_FREE char *tool_undo = undo_command_of_tool(set);
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, needed) {
+    JSON_EACH (item, needed) {
         const char *text = item->valuestring, *name = strchr(text, '/') + 1;
         if (json_has_str(known, text))
             continue;
@@ -206,21 +198,18 @@ static int check_configuration(struct ctl_server *server, const struct ctl_undo 
 /* Whether the NeoSet's template has one of these images, in the container of that name. */
 static bool has_any_image(const cJSON *set, const cJSON *images)
 {
-    const cJSON *template = json_path(set, "spec", "template", NULL), *image = NULL;
+    const cJSON *template = json_get(set, "spec", "template");
     CLEANUP_JSON cJSON *own = admission_images(template, template);
-    cJSON_ArrayForEach (image, images)
-        if (str_equal(image->valuestring, json_str(own, image->string)))
-            return true;
-    return false;
+    return JSON_ANY(image, images, str_equal(image->valuestring, json_str(own, image->string)));
 }
 
 /* The images that the undo takes out of the template, by container. */
 static cJSON *images_left(const cJSON *set, const struct ctl_undo *undo)
 {
-    const cJSON *from = json_path(set, "spec", "template", NULL), *image = NULL;
+    const cJSON *from = json_get(set, "spec", "template");
     CLEANUP_JSON cJSON *to = body_parse(undo->template_text), *kept = admission_images(to, to);
     cJSON *left = admission_images(from, from);
-    cJSON_ArrayForEach (image, kept)
+    JSON_EACH (image, kept)
         if (str_equal(image->valuestring, json_str(left, image->string)))
             json_remove(left, image->string);
     return left;
@@ -230,8 +219,8 @@ static cJSON *images_left(const cJSON *set, const struct ctl_undo *undo)
  * rollout yet, or is the newest of several that have. */
 static bool has_gone_forward(const cJSON *set)
 {
-    const cJSON *completed = json_path(set, "status", "completedRevisionNames", NULL);
-    const char *revision = json_path_str(set, "status", "updateRevisionName", NULL);
+    const cJSON *completed = json_get(set, "status", "completedRevisionNames");
+    const char *revision = json_str(set, "status", "updateRevisionName");
     int count = cJSON_GetArraySize(completed);
     return !revision || !json_has_str(completed, revision) ||
            (count > 1 && str_equal(revision, cJSON_GetStringValue(cJSON_GetArrayItem(completed, count - 1))));
@@ -262,11 +251,10 @@ static int check_group(struct ctl_server *server, const cJSON *set, const cJSON 
                        const struct ctl_undo *undo, bool is_named, struct error **err)
 {
     const char *own = kube_object_name(set);
-    CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
+    CLEANUP_JSON cJSON *group = order_group(json_get(set, "spec", "updateStrategy", "order"), own);
     CLEANUP_JSON cJSON *left = images_left(set, undo);
-    const cJSON *entry = NULL;
     bool is_later = false;
-    cJSON_ArrayForEach (entry, group) {
+    JSON_EACH (entry, group) {
         const char *name = entry->valuestring;
         is_later |= str_equal(name, own);
         CLEANUP_JSON cJSON *other = NULL;

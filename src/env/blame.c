@@ -69,9 +69,8 @@ static void record(const char *object)
     put(STDERR_FILENO, "; after two such crashes in a row, the controller skips that object\n");
 }
 
-static void on_fatal_signal(int number, siginfo_t *info, void *context)
+static void on_fatal_signal(int number, siginfo_t *info, void *)
 {
-    (void)context;
     /* The earlier action is restored, so that the signal still ends in a core dump or a sanitizer's
      * report. */
     sigaction(number, &earlier_actions[number], NULL);

@@ -72,9 +72,8 @@ static bool write_body(void *output, const void *bytes, size_t length)
 }
 
 /* An error at the end leaves out the last chunk, which tells the client that the body is cut. */
-static ssize_t read_pipe(void *context, uint64_t position, char *bytes, size_t room)
+static ssize_t read_pipe(void *context, uint64_t, char *bytes, size_t room)
 {
-    (void)position;
     struct client *client = context;
     /* The wait for the producer does not count against the client. */
     MHD_set_connection_option(client->connection, MHD_CONNECTION_OPTION_TIMEOUT, 0U);
@@ -124,13 +123,10 @@ static enum MHD_Result serve(const struct server *server, const struct download_
 }
 
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection, const char *path,
-                                  const char *method, const char *version, const char *upload,
-                                  size_t *upload_size, // NOLINT(readability-non-const-parameter)
+                                  const char *method, const char *, const char *,
+                                  size_t *, // NOLINT(readability-non-const-parameter)
                                   void **client)
 {
-    (void)version;
-    (void)upload;
-    (void)upload_size;
     const struct server *server = context;
     /* A web page can reach a forwarded port through its own host name (DNS rebinding), and must not get the
      * download. */
@@ -144,21 +140,16 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     return refuse(*client, MHD_HTTP_NOT_FOUND, hint);
 }
 
-static void *on_begin(void *context, const char *target, struct MHD_Connection *connection)
+static void *on_begin(void *, const char *target, struct MHD_Connection *connection)
 {
-    (void)context;
     const char *mark = target ? strchr(target, '?') : NULL;
     struct client *client = xmalloc(sizeof(*client));
     *client = (struct client){.connection = connection, .query = xstrdup(mark ? mark + 1 : ""), .pipe = -1};
     return client;
 }
 
-static void on_end(void *context, struct MHD_Connection *connection, void **slot,
-                   enum MHD_RequestTerminationCode code)
+static void on_end(void *, struct MHD_Connection *, void **slot, enum MHD_RequestTerminationCode)
 {
-    (void)context;
-    (void)connection;
-    (void)code;
     CLEANUP_FREE struct client *client = *slot;
     if (client->producer > 0 && kill(client->producer, SIGKILL) == 0)
         (void)waitpid(client->producer, NULL, 0);

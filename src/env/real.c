@@ -22,9 +22,8 @@ enum { TRIM_EVERY_MS = 10000 };
 
 enum { GATHER_MIN_MS = 50, GATHER_MAX_MS = 200 };
 
-static void on_trim(uv_timer_t *timer)
+static void on_trim(uv_timer_t *)
 {
-    (void)timer;
     memory_give_back();
 }
 
@@ -45,21 +44,18 @@ int64_t real_wall_us(void)
     return clock_us(CLOCK_REALTIME);
 }
 
-static int64_t boot_us(struct env *env)
+static int64_t boot_us(struct env *)
 {
-    (void)env;
     return real_boot_us();
 }
 
-static int64_t wall_us(struct env *env)
+static int64_t wall_us(struct env *)
 {
-    (void)env;
     return real_wall_us();
 }
 
-static void random_bytes(struct env *env, void *bytes, size_t length)
+static void random_bytes(struct env *, void *bytes, size_t length)
 {
-    (void)env;
     uint8_t *at = bytes;
     while (length > 0) {
         ssize_t got = getrandom(at, length, 0);
@@ -159,16 +155,14 @@ void real_timer_cancel(struct env_timer *timer)
     forget_timer(timer);
 }
 
-static const char *variable(struct env *env, const char *name)
+static const char *variable(struct env *, const char *name)
 {
-    (void)env;
     const char *value = getenv(name);
     return value && value[0] ? value : NULL;
 }
 
-static void on_signal(uv_signal_t *signal_handle, int number)
+static void on_signal(uv_signal_t *signal_handle, int)
 {
-    (void)number;
     struct real *real = signal_handle->data;
     real->on_stop(real->on_stop_context);
 }

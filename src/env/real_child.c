@@ -178,10 +178,8 @@ static void on_child_exit(uv_process_t *process, int64_t exit_status, int term_s
     finish_when_complete(child);
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *, size_t, uv_buf_t *buf)
 {
-    (void)handle;
-    (void)suggested;
     *buf = uv_buf_init(xmalloc(READ_SIZE), READ_SIZE);
 }
 
@@ -228,9 +226,8 @@ static void on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 }
 
 /* A failed write is ignored, because a child need not read all of its input. */
-static void on_written(uv_write_t *write, int status)
+static void on_written(uv_write_t *write, int)
 {
-    (void)status;
     uv_handle_t *pipe = (uv_handle_t *)write->handle;
     if (!uv_is_closing(pipe))
         uv_close(pipe, on_handle_closed);

@@ -9,10 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-int real_read_file(struct env *env, const char *path, struct buf *ret, struct error **err)
+int real_read_file(struct env *, const char *path, struct buf *ret, struct error **err)
 {
     PRE(path && ret);
-    (void)env;
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
     /* Opening /dev/stdin fails if stdin is a socket, or another user's pipe as under `sudo -u`. The inherited
      * descriptor can still be read. */
@@ -66,11 +65,10 @@ static int sync_folder_of(const char *path)
     return fd < 0 || fsync(fd) < 0 ? -errno : 0;
 }
 
-int real_write_file(struct env *env, const char *path, unsigned mode, const void *bytes, size_t length,
+int real_write_file(struct env *, const char *path, unsigned mode, const void *bytes, size_t length,
                     struct error **err)
 {
     PRE(path && (bytes || length == 0));
-    (void)env;
     CLEANUP_FREE char *temporary = xasprintf("%s.XXXXXX", path);
     CLEANUP_CLOSE int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0)
@@ -88,9 +86,8 @@ int real_write_file(struct env *env, const char *path, unsigned mode, const void
     return 0;
 }
 
-int real_stat_file(struct env *env, const char *path, struct file_status *ret, struct error **err)
+int real_stat_file(struct env *, const char *path, struct file_status *ret, struct error **err)
 {
-    (void)env;
     struct stat status;
     if (stat(path, &status) < 0)
         return error_set_errno(err, errno, "cannot read %s", path);
@@ -105,18 +102,16 @@ int real_stat_file(struct env *env, const char *path, struct file_status *ret, s
     return 0;
 }
 
-int real_remove_file(struct env *env, const char *path, struct error **err)
+int real_remove_file(struct env *, const char *path, struct error **err)
 {
-    (void)env;
     if (remove(path) < 0 && errno != ENOENT)
         return error_set_errno(err, errno, "cannot remove %s", path);
     return 0;
 }
 
-int real_make_directory(struct env *env, const char *path, char **ret_absolute, struct error **err)
+int real_make_directory(struct env *, const char *path, char **ret_absolute, struct error **err)
 {
     PRE(path && path[0]);
-    (void)env;
     for (size_t end = 1; path[end - 1]; end++) {
         if (path[end] != '/' && path[end] != '\0')
             continue;
@@ -133,10 +128,9 @@ int real_make_directory(struct env *env, const char *path, char **ret_absolute, 
     return 0;
 }
 
-int real_list_directory(struct env *env, const char *path, env_directory_entry *each, void *context,
+int real_list_directory(struct env *, const char *path, env_directory_entry *each, void *context,
                         struct error **err)
 {
-    (void)env;
     struct dirent **entries = NULL;
     int count = scandir(path, &entries, NULL, NULL);
     if (count < 0)

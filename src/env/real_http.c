@@ -97,9 +97,8 @@ static void on_timer(void *context)
     act(set, CURL_SOCKET_TIMEOUT, 0);
 }
 
-static int on_timer_change(CURLM *multi, long timeout_ms, void *context)
+static int on_timer_change(CURLM *, long timeout_ms, void *context)
 {
-    (void)multi;
     struct http_set *set = context;
     env_timer_cancel(&set->real->env, &set->timer);
     if (timeout_ms >= 0)
@@ -141,9 +140,8 @@ static void on_poll_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-static int on_socket_change(CURL *easy, curl_socket_t fd, int what, void *context, void *socket_context)
+static int on_socket_change(CURL *, curl_socket_t fd, int what, void *context, void *socket_context)
 {
-    (void)easy;
     struct http_set *set = context;
     struct socket_poll *watched = socket_context;
     if (what == CURL_POLL_REMOVE) {

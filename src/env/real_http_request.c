@@ -23,12 +23,8 @@ static void touch(struct env_http *http)
 }
 
 /* The last moment: the connection stands, nothing of the request is written yet. */
-static int on_send(void *context, char *remote_ip, char *local_ip, int remote_port, int local_port)
+static int on_send(void *context, char *, char *, int, int)
 {
-    (void)remote_ip;
-    (void)local_ip;
-    (void)remote_port;
-    (void)local_port;
     struct env_http *http = context;
     if (http->cancelled)
         return CURL_PREREQFUNC_ABORT;
@@ -152,12 +148,8 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *context)
  * input. It delivers the full buffer, then the overflow, and then waits for the socket, although it may
  * already hold more frames of any stream. So both deliveries schedule a read. on_body() cannot detect them:
  * it sees decompressed bytes. */
-static int on_progress(void *context, curl_off_t download_size, curl_off_t downloaded, curl_off_t upload_size,
-                       curl_off_t uploaded)
+static int on_progress(void *context, curl_off_t, curl_off_t downloaded, curl_off_t, curl_off_t)
 {
-    (void)download_size;
-    (void)upload_size;
-    (void)uploaded;
     struct env_http *http = context;
     curl_off_t length = (curl_off_t)http->header_bytes + downloaded - http->received_bytes;
     if (!http->uses_tls || length == 0)
@@ -209,8 +201,7 @@ static void add_header(struct env_http *http, const char *line)
 static void set_headers(struct env_http *http, const struct http_request *request)
 {
     bool typed = false;
-    for (size_t i = 0; i < request->header_count; i++) {
-        const struct http_header *header = &request->headers[i];
+    EACH (header, request->headers, request->header_count) {
         if (str_has_control_character(header->name) || str_has_control_character(header->value)) {
             str_replace(
                 &http->setup_problem,

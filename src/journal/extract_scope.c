@@ -11,9 +11,9 @@ static const char name_characters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
 
 static struct extract_range *find_range(struct extract_scope *scope, const char *namespace)
 {
-    for (size_t i = 0; i < scope->count; i++)
-        if (str_equal(scope->ranges[i].namespace, namespace))
-            return &scope->ranges[i];
+    EACH_MUTABLE (range, scope->ranges, scope->count)
+        if (str_equal(range->namespace, namespace))
+            return range;
     return NULL;
 }
 

@@ -99,8 +99,8 @@ static int apply_defensive(sqlite3 *db, const char *path, struct error **err)
 static int apply_list(sqlite3 *db, const char *path, const struct setting *settings, size_t count,
                       struct error **err)
 {
-    for (size_t i = 0; i < count; i++) {
-        int result = apply_one(db, path, &settings[i], err);
+    EACH (setting, settings, count) {
+        int result = apply_one(db, path, setting, err);
         if (result < 0)
             return result;
     }

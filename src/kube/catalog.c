@@ -55,9 +55,9 @@ void kube_catalog_free(struct kube_catalog *catalog)
     LL_FOREACH_SAFE (catalog->waiters, waiter, next) {
         free(waiter);
     }
-    for (size_t i = 0; i < ARRAY_SIZE(catalog->documents); i++) {
-        free(catalog->documents[i].etag);
-        json_delete(catalog->documents[i].versions);
+    EACH (document, catalog->documents, ARRAY_SIZE(catalog->documents)) {
+        free(document->etag);
+        json_delete(document->versions);
     }
     free(catalog->server_version);
     free(catalog->kinds);
@@ -98,10 +98,9 @@ static const struct kube_catalog_kind *find_preferred(const struct kube_catalog 
 
 static void index_version(struct kube_catalog *catalog, const cJSON *version)
 {
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_get(version, "resources")) {
+    JSON_EACH (resource, json_get(version, "resources")) {
         struct kube_catalog_kind kind = {
-            .info = {.kind = json_path_str(resource, "responseKind", "kind", NULL),
+            .info = {.kind = json_str(resource, "responseKind", "kind"),
                      .group = json_str(version, "group"),
                      .version = json_str(version, "version"),
                      .plural = json_str(resource, "resource"),
@@ -128,15 +127,14 @@ static bool take_document(struct kube_catalog *catalog, const struct kube_answer
     CLEANUP_JSON cJSON *previous = document->versions;
     document->versions = json_new_object();
     str_replace(&document->etag, answer->etag);
-    const cJSON *group = NULL, *version = NULL;
-    cJSON_ArrayForEach (group, json_get(answer->body, "items")) {
-        const char *name = json_path_str(group, "metadata", "name", NULL);
-        cJSON_ArrayForEach (version, json_get(group, "versions"))
+    JSON_EACH (group, json_get(answer->body, "items")) {
+        const char *name = json_str(group, "metadata", "name");
+        JSON_EACH (version, json_get(group, "versions"))
             add_version(document->versions, name ? name : "", version, previous);
     }
     catalog->kind_count = 0;
     for (size_t i = 0; i < ARRAY_SIZE(catalog->documents); i++)
-        cJSON_ArrayForEach (version, catalog->documents[i].versions)
+        JSON_EACH (version, catalog->documents[i].versions)
             index_version(catalog, version);
     return true;
 }
@@ -251,9 +249,8 @@ const struct kube_catalog_kind *kube_catalog_kinds(const struct kube_catalog *ca
 
 const char *kube_catalog_stale(const struct kube_catalog *catalog)
 {
-    const cJSON *version = NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(catalog->documents); i++)
-        cJSON_ArrayForEach (version, catalog->documents[i].versions)
+    EACH (document, catalog->documents, ARRAY_SIZE(catalog->documents))
+        JSON_EACH (version, document->versions)
             if (is_stale(version))
                 return version->string;
     return NULL;

@@ -166,15 +166,14 @@ static int read_list(const struct reading *reading, const cJSON *object, const c
         return 0;
     int count = cJSON_GetArraySize(list);
     bool good = cJSON_IsArray(list) && count <= LIST_MAX;
-    const cJSON *element;
-    cJSON_ArrayForEach (element, list)
+    JSON_EACH (element, list)
         good = good && cJSON_IsString(element);
     if (!good)
         return error_set(reading->err, ERROR_INVALID, "%s: %s must be a list of at most %d strings",
                          reading->where, key, LIST_MAX);
     char **copies = xcalloc((size_t)count + 1, sizeof(char *));
     size_t i = 0;
-    cJSON_ArrayForEach (element, list)
+    JSON_EACH (element, list)
         copies[i++] = xstrdup(element->valuestring);
     *ret = copies;
     return 0;
@@ -187,8 +186,7 @@ static int read_plugin_environment(const struct reading *reading, const cJSON *e
         return 0;
     int count = cJSON_GetArraySize(list);
     bool good = cJSON_IsArray(list) && count <= LIST_MAX;
-    const cJSON *element;
-    cJSON_ArrayForEach (element, list) {
+    JSON_EACH (element, list) {
         const char *name = json_str(element, "name");
         const cJSON *value = json_get(element, "value");
         bool has_valid_name = name && *name && !strchr(name, '=');
@@ -200,7 +198,7 @@ static int read_plugin_environment(const struct reading *reading, const cJSON *e
                          "%s: exec.env must be a list of names and values, both strings", reading->where);
     *ret = xcalloc((size_t)count + 1, sizeof(char *));
     size_t i = 0;
-    cJSON_ArrayForEach (element, list) {
+    JSON_EACH (element, list) {
         const char *value = json_str(element, "value");
         (*ret)[i++] = xasprintf("%s=%s", json_str(element, "name"), value ? value : "");
     }
@@ -286,8 +284,7 @@ static int read_plugin(const struct reading *reading, const cJSON *exec, struct 
 /* The cluster's extension named client.authentication.k8s.io/exec as JSON, or NULL. The caller frees it. */
 static char *plugin_extension(const cJSON *cluster)
 {
-    const cJSON *element;
-    cJSON_ArrayForEach (element, json_get(cluster, "extensions")) {
+    JSON_EACH (element, json_get(cluster, "extensions")) {
         const cJSON *extension = json_get(element, "extension");
         if (extension && str_equal(json_str(element, "name"), PLUGIN_API "exec"))
             return json_print(extension);
@@ -345,7 +342,7 @@ static int read_oidc_token(const struct reading *reading, struct kube_config *co
     const cJSON *provider = json_get(reading->entry.value, "auth-provider");
     if (!cJSON_IsObject(provider))
         return 0;
-    const char *token = json_path_str(provider, "config", "id-token", NULL);
+    const char *token = json_str(provider, "config", "id-token");
     if (!token || token_expiry_s(token) <= env_wall_us(reading->env) / US_PER_S)
         return error_set(reading->err, ERROR_UNAUTHORIZED,
                          "%s: the oidc id-token is missing, unreadable or expired: run `kubectl auth whoami` "

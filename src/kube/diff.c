@@ -19,11 +19,7 @@ static const char *name_of(const cJSON *item)
 
 static const cJSON *find_item(const cJSON *list, const char *name)
 {
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, list)
-        if (str_equal(name_of(item), name))
-            return item;
-    return NULL;
+    return JSON_FIND(item, list, str_equal(name_of(item), name));
 }
 
 static bool is_absent_or(const cJSON *node, int type)
@@ -35,11 +31,7 @@ static bool is_named_list(const cJSON *list)
 {
     if (!is_absent_or(list, cJSON_Array))
         return false;
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, list)
-        if (!name_of(item) || find_item(list, name_of(item)) != item)
-            return false;
-    return true;
+    return !JSON_ANY(item, list, !name_of(item) || find_item(list, name_of(item)) != item);
 }
 
 /* A user may mistype a name and its value as one name, "PASSWORD=secret". Paths are shown, so whatever
@@ -75,10 +67,9 @@ static bool compare_child(const struct walk *walk, const struct kube_difference 
 
 static void compare_members(const struct walk *walk, const struct kube_difference *field)
 {
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, field->after)
+    JSON_EACH (member, field->after)
         compare_child(walk, field, member->string, json_get(field->before, member->string), member);
-    cJSON_ArrayForEach (member, field->before)
+    JSON_EACH (member, field->before)
         if (!json_get(field->after, member->string))
             compare_child(walk, field, member->string, member, NULL);
 }
@@ -87,10 +78,9 @@ static void compare_members(const struct walk *walk, const struct kube_differenc
 static bool compare_items(const struct walk *walk, const struct kube_difference *field)
 {
     bool differs = false;
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, field->after)
+    JSON_EACH (item, field->after)
         differs |= compare_child(walk, field, NULL, find_item(field->before, name_of(item)), item);
-    cJSON_ArrayForEach (item, field->before)
+    JSON_EACH (item, field->before)
         if (!find_item(field->after, name_of(item)))
             differs |= compare_child(walk, field, NULL, item, NULL);
     return differs;
@@ -130,11 +120,8 @@ static bool is_key_of(const char *key, const cJSON *item)
     CLEANUP_JSON cJSON *members = NULL;
     if (!key || !str_starts_with(key, "k:") || json_parse(key + 2, strlen(key + 2), &members, NULL) < 0)
         return false;
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, members)
-        if (json_get(item, member->string) && !json_equal(json_get(item, member->string), member))
-            return false;
-    return true;
+    return !JSON_ANY(member, members,
+                     json_get(item, member->string) && !json_equal(json_get(item, member->string), member));
 }
 
 /* The field's node in a fieldsV1 set, or that of the atomic list around it, or NULL. A map without children
@@ -149,18 +136,14 @@ static const cJSON *find_in_set(const cJSON *set, const struct kube_difference *
         CLEANUP_FREE char *key = xasprintf("f:%s", field->key);
         return json_get(parent, key);
     }
-    const cJSON *node = NULL;
-    cJSON_ArrayForEach (node, parent)
-        if (is_key_of(node->string, field->after ? field->after : field->before))
-            return node;
-    return NULL;
+    return JSON_FIND(node, parent, is_key_of(node->string, field->after ? field->after : field->before));
 }
 
 const cJSON *kube_difference_owner(const struct kube_difference *difference, const cJSON *entries)
 {
-    const cJSON *entry = NULL, *owner = NULL;
+    const cJSON *owner = NULL;
     int owners = 0;
-    cJSON_ArrayForEach (entry, entries) {
+    JSON_EACH (entry, entries) {
         bool is_atomic = false;
         if (find_in_set(json_get(entry, "fieldsV1"), difference, &is_atomic))
             owner = owners++ == 0 ? entry : NULL;

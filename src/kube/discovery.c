@@ -37,8 +37,7 @@ int kube_discovery_find(const cJSON *list, const char *api_version, const char *
         .kind = kind, .group = group, .version = slash ? slash + 1 : api_version};
     if (!kind || !*kind || !*info.version)
         return -ERROR_NOT_FOUND;
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_get(list, "resources")) {
+    JSON_EACH (resource, json_get(list, "resources")) {
         info.plural = json_str(resource, "name");
         info.namespaced = json_bool_or(resource, "namespaced", false);
         /* A subresource such as "pods/status" has the same kind. */

@@ -3,8 +3,7 @@
 
 cJSON *kube_fields_entry(const cJSON *entries, const char *manager, const char *operation)
 {
-    cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries)
+    JSON_EACH_MUTABLE (entry, entries)
         if (str_equal(json_str(entry, "manager"), manager) &&
             str_equal(json_str(entry, "operation"), operation) && !json_str(entry, "subresource"))
             return entry;
@@ -15,16 +14,14 @@ void kube_fields_add(cJSON *set, const cJSON *other)
 {
     if (!cJSON_IsObject(set) || !cJSON_IsObject(other))
         return;
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, other)
+    JSON_EACH (field, other)
         kube_fields_add(json_ensure_object(set, field->string), field);
 }
 
 bool kube_fields_remove(cJSON *set, const cJSON *other)
 {
     bool has_changed = false;
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, other) {
+    JSON_EACH (field, other) {
         cJSON *shared = json_get(set, field->string);
         if (!shared || (shared->child ? !kube_fields_remove(shared, field) : field->child != NULL))
             continue;
@@ -38,8 +35,7 @@ bool kube_fields_remove(cJSON *set, const cJSON *other)
 cJSON *kube_fields_covered(const cJSON *set, const cJSON *other)
 {
     CLEANUP_JSON cJSON *covered = json_new_object();
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, set) {
+    JSON_EACH (field, set) {
         const cJSON *cover = json_get(other, field->string);
         if (!cover)
             continue;
@@ -53,14 +49,13 @@ cJSON *kube_fields_covered(const cJSON *set, const cJSON *other)
 /* A list names its items k:{"name":"db"}, or v:"value". NULL if the set lacks this item. */
 static const cJSON *fields_of_item(const cJSON *set, const cJSON *item)
 {
-    const cJSON *fields = NULL, *part = NULL;
-    cJSON_ArrayForEach (fields, set) {
+    JSON_EACH (fields, set) {
         CLEANUP_JSON cJSON *key = NULL;
         const char *text = strchr(fields->string ?: "", ':');
         if (!text || json_parse(text + 1, strlen(text + 1), &key, NULL) < 0)
             continue;
         bool matches = cJSON_IsObject(key) || json_equal(key, item);
-        cJSON_ArrayForEach (part, key)
+        JSON_EACH (part, key)
             matches = matches && json_equal(part, json_get(item, part->string));
         if (matches)
             return fields;
@@ -73,8 +68,7 @@ cJSON *kube_fields_extract(const cJSON *value, const cJSON *set)
     if (!set->child || !value->child)
         return json_copy(value);
     cJSON *owned = cJSON_IsArray(value) ? json_new_array() : json_new_object();
-    const cJSON *child = NULL;
-    cJSON_ArrayForEach (child, value) {
+    JSON_EACH (child, value) {
         CLEANUP_FREE char *key = cJSON_IsArray(value) ? NULL : xasprintf("f:%s", child->string);
         const cJSON *fields = key ? json_get(set, key) : fields_of_item(set, child);
         if (fields && key)

@@ -13,12 +13,11 @@ static const cJSON *find_object(const cJSON *spec, const char *path)
 
 char *kube_unknown_field(const cJSON *spec, const struct kube_known_fields *objects, size_t count)
 {
-    for (size_t i = 0; i < count; i++) {
-        const cJSON *member = NULL;
-        cJSON_ArrayForEach (member, find_object(spec, objects[i].path)) {
+    EACH (object, objects, count) {
+        JSON_EACH (member, find_object(spec, object->path)) {
             CLEANUP_FREE char *word = xasprintf(" %s ", member->string);
-            if (!cJSON_IsNull(member) && !strstr(objects[i].members, word))
-                return xasprintf("%s.%.100s", objects[i].path, member->string);
+            if (!cJSON_IsNull(member) && !strstr(object->members, word))
+                return xasprintf("%s.%.100s", object->path, member->string);
         }
     }
     return NULL;

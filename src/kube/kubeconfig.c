@@ -172,8 +172,7 @@ static int add_section(struct kubeconfig *merged, enum kubeconfig_section sectio
         return 0;
     if (!cJSON_IsArray(list))
         return error_set(err, ERROR_INVALID, "%s: %s is not a list", source->path, sections[section].list);
-    const cJSON *element;
-    cJSON_ArrayForEach (element, list) {
+    JSON_EACH (element, list) {
         int result = add_entry(merged, section, source, element, err);
         if (result < 0)
             return result;

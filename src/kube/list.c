@@ -55,7 +55,7 @@ static void answered(void *context, const struct kube_answer *answer)
     bool is_list = answer->outcome == KUBE_OK && (cJSON_IsArray(items) || cJSON_IsNull(items));
     if (is_list)
         take_items(list->items, items);
-    const char *next = is_list ? json_path_str(answer->body, "metadata", "continue", NULL) : NULL;
+    const char *next = is_list ? json_str(answer->body, "metadata", "continue") : NULL;
     bool has_more = next && *next;
     if (answer->http == 410 && list->chunks > 0 && list->anew < ANEW_MAX) {
         begin_anew(list);

@@ -93,11 +93,8 @@ int64_t kube_object_deleting_us(const cJSON *object)
 
 const cJSON *kube_object_controller(const cJSON *object)
 {
-    const cJSON *owner;
-    cJSON_ArrayForEach (owner, json_path(object, "metadata", "ownerReferences", NULL))
-        if (json_bool_or(owner, "controller", false))
-            return owner;
-    return NULL;
+    return JSON_FIND(owner, json_get(object, "metadata", "ownerReferences"),
+                     json_bool_or(owner, "controller", false));
 }
 
 const char *kube_object_controller_uid(const cJSON *object)
@@ -112,20 +109,14 @@ bool kube_object_is_controlled_by(const cJSON *object, const char *uid)
 
 bool kube_object_is_owned_by(const cJSON *object, const char *uid)
 {
-    const cJSON *owner;
-    cJSON_ArrayForEach (owner, json_path(object, "metadata", "ownerReferences", NULL))
-        if (text_or_null(uid) && str_equal(json_str(owner, "uid"), uid))
-            return true;
-    return false;
+    return JSON_ANY(owner, json_get(object, "metadata", "ownerReferences"),
+                    text_or_null(uid) && str_equal(json_str(owner, "uid"), uid));
 }
 
 const cJSON *kube_object_condition(const cJSON *object, const char *type)
 {
-    const cJSON *condition;
-    cJSON_ArrayForEach (condition, json_path(object, "status", "conditions", NULL))
-        if (str_equal(json_str(condition, "type"), type))
-            return condition;
-    return NULL;
+    return JSON_FIND(condition, json_get(object, "status", "conditions"),
+                     str_equal(json_str(condition, "type"), type));
 }
 
 bool kube_object_condition_is_true(const cJSON *object, const char *type)
@@ -154,18 +145,14 @@ char *kube_object_ref_text(enum kube_resource resource, const char *namespace, c
 
 bool kube_object_has_finalizer(const cJSON *object, const char *name)
 {
-    const cJSON *finalizer = NULL;
-    cJSON_ArrayForEach (finalizer, json_path(object, "metadata", "finalizers", NULL))
-        if (cJSON_IsString(finalizer) && str_equal(finalizer->valuestring, name))
-            return true;
-    return false;
+    return JSON_ANY(finalizer, json_get(object, "metadata", "finalizers"),
+                    cJSON_IsString(finalizer) && str_equal(finalizer->valuestring, name));
 }
 
 char *kube_object_finalizers_text(const cJSON *object)
 {
     struct buf text = BUF_INIT(FINALIZERS_MAX);
-    const cJSON *finalizer = NULL;
-    cJSON_ArrayForEach (finalizer, json_path(object, "metadata", "finalizers", NULL))
+    JSON_EACH (finalizer, json_get(object, "metadata", "finalizers"))
         if (cJSON_IsString(finalizer))
             buf_addf(&text, "%s%s", text.length > 0 ? ", " : "", finalizer->valuestring);
     return buf_take(&text);
@@ -240,9 +227,5 @@ char *kube_object_guess_name(const char *text, size_t length)
 
 const cJSON *kube_object_find(const cJSON *items, const char *name)
 {
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, items)
-        if (name && str_equal(kube_object_name(item), name))
-            return item;
-    return NULL;
+    return JSON_FIND(item, items, name && str_equal(kube_object_name(item), name));
 }

@@ -29,7 +29,7 @@ static void ask_next(struct kube_owners *owners);
 /* Whether the 404 comes from the API server and is about this object, not about its resource. */
 static bool says_absent(const struct kube_answer *answer)
 {
-    const char *name = json_path_str(answer->body, "details", "name", NULL);
+    const char *name = json_str(answer->body, "details", "name");
     return !answer->stranger && answer->http == 404 && name && *name;
 }
 
@@ -90,7 +90,7 @@ static void ask_next(struct kube_owners *owners)
 struct kube_owners *kube_owners_ask(struct kube_client *client, const cJSON *object, int64_t timeout_us,
                                     kube_owners_done *done, void *context)
 {
-    const cJSON *references = json_path(object, "metadata", "ownerReferences", NULL);
+    const cJSON *references = json_get(object, "metadata", "ownerReferences");
     if (!references || !first_from(references->child) || !kube_object_namespace(object))
         return NULL;
     struct kube_owners *owners = xcalloc(1, sizeof(*owners));

@@ -34,11 +34,11 @@ int64_t kube_refine_time(int64_t stamp_us, int64_t now_us)
 bool kube_pod_node_is_lost(const cJSON *pod)
 {
     const cJSON *ready = kube_object_condition(pod, "Ready");
-    const char *reason = json_str(ready, "reason"), *node = json_path_str(pod, "spec", "nodeName", NULL);
+    const char *reason = json_str(ready, "reason"), *node = json_str(pod, "spec", "nodeName");
     if (!node || !*node || !str_equal(json_str(ready, "status"), "False") || (reason && *reason))
         return false;
-    const cJSON *statuses = json_path(pod, "status", "containerStatuses", NULL), *status = NULL;
-    cJSON_ArrayForEach (status, statuses)
+    const cJSON *statuses = json_get(pod, "status", "containerStatuses");
+    JSON_EACH (status, statuses)
         if (!json_bool_or(status, "ready", false))
             return false;
     return statuses && statuses->child;
@@ -46,7 +46,7 @@ bool kube_pod_node_is_lost(const cJSON *pod)
 
 const char *kube_pod_reason(const cJSON *pod)
 {
-    const char *reason = kubelet_reason_known(json_path_str(pod, "status", "reason", NULL));
+    const char *reason = kubelet_reason_known(json_str(pod, "status", "reason"));
     if (reason)
         return reason;
     if (kube_object_condition_is_true(pod, "DisruptionTarget"))

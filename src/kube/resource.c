@@ -50,8 +50,8 @@ const char *kube_resource_id(enum kube_resource resource)
 
 static char *make_id(const struct kube_resource_info *info)
 {
-    for (size_t i = 0; i < KUBE_RESOURCE_COUNT; i++)
-        if (str_equal(resources[i].kind, info->kind) && str_equal(resources[i].group, info->group))
+    EACH (resource, resources, KUBE_RESOURCE_COUNT)
+        if (str_equal(resource->kind, info->kind) && str_equal(resource->group, info->group))
             return xstrdup(info->kind);
     return strchr(info->group, '.') ? xasprintf("%s.%s", info->kind, info->group) : xstrdup(info->kind);
 }
@@ -140,9 +140,9 @@ int kube_resource_by_name(const char *name, enum kube_resource *ret)
             return 0;
         }
     }
-    for (size_t i = 0; i < ARRAY_SIZE(short_names); i++) {
-        if (strcasecmp(name, short_names[i].name) == 0) {
-            *ret = short_names[i].resource;
+    EACH (short_name, short_names, ARRAY_SIZE(short_names)) {
+        if (strcasecmp(name, short_name->name) == 0) {
+            *ret = short_name->resource;
             return 0;
         }
     }
@@ -168,7 +168,7 @@ static void add_segment(struct buf *path, const char *segment)
 {
     CLEANUP_FREE char *encoded = url_escape(segment && *segment ? segment : JSON_LOST);
     buf_add_char(path, '/');
-    if (str_equal(encoded, ".") || str_equal(encoded, ".."))
+    if (IS_ONE_OF(encoded, ".", ".."))
         buf_add_text(path, encoded[1] ? "%2E%2E" : "%2E");
     else
         buf_add_text(path, encoded);

@@ -254,8 +254,7 @@ static void summarise(struct kube_answer *answer)
 
 static void take_causes(const cJSON *status, struct kube_answer *answer)
 {
-    const cJSON *cause;
-    cJSON_ArrayForEach (cause, json_path(status, "details", "causes", NULL)) {
+    JSON_EACH (cause, json_get(status, "details", "causes")) {
         if (answer->cause_count == KUBE_CAUSES_MAX)
             break;
         const char *reason = json_str(cause, "reason");
@@ -452,9 +451,9 @@ void kube_decoded_add_note(struct kube_decoded *decoded, const char *note)
 
 void kube_decoded_done(struct kube_decoded *decoded)
 {
-    for (size_t i = 0; i < decoded->answer.cause_count; i++) {
-        free(decoded->answer.causes[i].reason);
-        free(decoded->answer.causes[i].field);
+    EACH (cause, decoded->answer.causes, decoded->answer.cause_count) {
+        free(cause->reason);
+        free(cause->field);
     }
     json_delete(decoded->tree);
     free(decoded->text);
@@ -463,10 +462,7 @@ void kube_decoded_done(struct kube_decoded *decoded)
 
 bool kube_answer_has_cause_field(const struct kube_answer *answer, const char *field)
 {
-    for (size_t i = 0; i < answer->cause_count; i++)
-        if (strcmp(answer->causes[i].field, field) == 0)
-            return true;
-    return false;
+    return ANY(cause, answer->causes, answer->cause_count, strcmp(cause->field, field) == 0);
 }
 
 bool kube_answer_is_unreadable(const struct kube_answer *answer)
@@ -483,7 +479,7 @@ bool kube_answer_is_unreadable(const struct kube_answer *answer)
 /* A 404 that names no object means that the server does not serve the resource. */
 static bool is_missing_collection(const struct kube_answer *answer)
 {
-    const char *name = json_path_str(answer->body, "details", "name", NULL);
+    const char *name = json_str(answer->body, "details", "name");
     return answer->http == 404 && !(name && *name);
 }
 

@@ -88,8 +88,8 @@ static int read_envelope(struct kube_watch *watch, char **ret_version, char **re
     const char *text = list_split_envelope(&watch->page, &length);
     if (kube_object_parse(text, length, &envelope, NULL) < 0)
         return -ERROR_INVALID;
-    const char *version = json_path_str(envelope, "metadata", "resourceVersion", NULL);
-    const char *more = json_path_str(envelope, "metadata", "continue", NULL);
+    const char *version = json_str(envelope, "metadata", "resourceVersion");
+    const char *more = json_str(envelope, "metadata", "continue");
     if (!version || !*version)
         return -ERROR_INVALID;
     *ret_version = xstrdup(version);

@@ -232,7 +232,7 @@ static void on_stream_done(void *context, const struct kube_answer *answer)
 static void on_checked(void *context, const struct kube_answer *answer)
 {
     struct kube_watch *watch = context;
-    const char *newest = json_path_str(answer->body, "metadata", "resourceVersion", NULL);
+    const char *newest = json_str(answer->body, "metadata", "resourceVersion");
     watch_enter(watch);
     watch->call = NULL;
     if (answer->outcome == KUBE_OK) {

@@ -146,10 +146,7 @@ static void follow_gone_pod(struct observer *observer, struct subject *member, c
 
 static bool has_failed_volume(const struct pod_warnings *warnings)
 {
-    for (size_t i = 0; i < warnings->count; i++)
-        if (message_is_of_volume(warnings->items[i].reason))
-            return true;
-    return false;
+    return ANY(warning, warnings->items, warnings->count, message_is_of_volume(warning->reason));
 }
 
 /* A deletion, a closed readiness gate or a new image explains why the pod is down. */
@@ -199,8 +196,7 @@ void events_follow(struct observer *observer, struct subject *member, const cJSO
 /* The item of the array that agrees with this one in these keys, which end with NULL. */
 static const cJSON *find_alike(const cJSON *array, const cJSON *item, const char *const *keys)
 {
-    const cJSON *each = NULL;
-    cJSON_ArrayForEach (each, array) {
+    JSON_EACH (each, array) {
         const char *const *key = keys;
         while (*key && str_equal(json_str(each, *key), json_str(item, *key)))
             key++;
@@ -216,13 +212,12 @@ static bool has_news(const cJSON *items, const cJSON *noted_items, int64_t lag_u
     static const char *const kind[] = {
         HISTORY_REASON, MEMBER_PROBE, HISTORY_CONTAINER, MEMBER_MISSING, MEMBER_DRIVER, MEMBER_BY, NULL};
     static const char *const phrase[] = {MEMBER_PHRASE, NULL};
-    const cJSON *item = NULL, *cause = NULL;
-    cJSON_ArrayForEach (item, items) {
+    JSON_EACH (item, items) {
         const cJSON *noted = find_alike(noted_items, item, kind), *causes = json_get(item, MEMBER_CAUSES);
         if (!noted || json_int64_or(item, MEMBER_COUNT, 0) / 2 >= json_int64_or(noted, MEMBER_COUNT, 0) ||
             json_int64_or(item, MEMBER_LAST_US, 0) - lag_us > json_int64_or(noted, MEMBER_LAST_US, 0))
             return true;
-        cJSON_ArrayForEach (cause, causes)
+        JSON_EACH (cause, causes)
             if (!find_alike(json_get(noted, MEMBER_CAUSES), cause, phrase))
                 return true;
     }
@@ -280,8 +275,8 @@ static void tell_owner(const struct observer *observer, const struct subject *me
     const struct source *source = &observer->sources[workload->kind];
     const struct pod_warnings *warnings = &member->events->warnings;
     bool matters = member->events->is_asked_for || warnings->status == WARNINGS_FORBIDDEN;
-    for (size_t i = 0; i < warnings->count; i++)
-        matters |= warnings->items[i].missing != NULL;
+    EACH (warning, warnings->items, warnings->count)
+        matters |= warning->missing != NULL;
     if (matters && source->warned)
         source->warned(source->context,
                        &(struct kube_ref){workload->kind, workload->namespace, workload->name});

@@ -215,7 +215,7 @@ static struct container *need_container(struct log_keeper *keeper, const struct 
     *container = (struct container){.key = STEAL(key),
                                     .keeper = keeper,
                                     .pod_uid = xstrdup(kube_object_uid(pod)),
-                                    .node = xstrdup_or_null(json_path_str(pod, "spec", "nodeName", NULL))};
+                                    .node = xstrdup_or_null(json_str(pod, "spec", "nodeName"))};
     struct kept_log *log = &container->log;
     snprintf(log->namespace, sizeof(log->namespace), "%s", workload->namespace);
     snprintf(log->kind, sizeof(log->kind), "%s", kube_resource_id(workload->kind));
@@ -230,8 +230,8 @@ static void follow_spec(struct container *container, const cJSON *pod, const cJS
 {
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     buf_add_text(&text, json_str(spec, "image") ?: "");
-    const cJSON *policies = json_get(spec, "resizePolicy"), *policy = NULL;
-    cJSON_ArrayForEach (policy, policies) {
+    const cJSON *policies = json_get(spec, "resizePolicy");
+    JSON_EACH (policy, policies) {
         const char *resource = json_str(policy, "resourceName");
         if (resource && str_equal(json_str(policy, "restartPolicy"), "RestartContainer"))
             buf_addf(&text, " %s %s", json_path_str(spec, "resources", "requests", resource, NULL) ?: "",
@@ -303,14 +303,13 @@ static void follow_containers(struct log_keeper *keeper, const struct workload *
     const cJSON *specs = json_path(pod, "spec", is_init ? "initContainers" : "containers", NULL);
     const cJSON *statuses =
         json_path(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses", NULL);
-    const cJSON *spec = NULL, *status = NULL;
     /* logs_follow() finds a pod's containers in its state, which lists only so many. */
-    if (cJSON_GetArraySize(json_path(pod, "spec", "containers", NULL)) > CONTAINERS_MAX ||
+    if (cJSON_GetArraySize(json_get(pod, "spec", "containers")) > CONTAINERS_MAX ||
         cJSON_GetArraySize(specs) > CONTAINERS_MAX)
         return;
-    cJSON_ArrayForEach (spec, specs) {
+    JSON_EACH (spec, specs) {
         const char *name = json_str(spec, "name");
-        cJSON_ArrayForEach (status, statuses)
+        JSON_EACH (status, statuses)
             if (name && str_equal(json_str(status, "name"), name))
                 follow_container(need_container(keeper, workload, pod, name), pod, spec, status, is_init);
     }
@@ -327,8 +326,8 @@ void logs_follow(struct log_keeper *keeper, const struct subject *member, const 
     const char *old_uid = json_str(before, MEMBER_UID);
     if (!old_uid || str_equal(old_uid, kube_object_uid(pod)))
         return;
-    const cJSON *old_containers = json_get(before, MEMBER_CONTAINERS), *each = NULL;
-    cJSON_ArrayForEach (each, old_containers) {
+    const cJSON *old_containers = json_get(before, MEMBER_CONTAINERS);
+    JSON_EACH (each, old_containers) {
         CLEANUP_FREE char *key = xasprintf("%s/%s", old_uid, json_str(each, MEMBER_NAME) ?: "");
         struct container *container = find_key(keeper, key);
         if (!container)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "observer/messages.h"
 
-#include "base/alloc.h"
+#include "base/lists.h"
 #include "kube/kubelet_reason.h"
 
 #define UNTOLERATED "node(s) had untolerated taint"
@@ -71,9 +71,9 @@ const char *message_evictor(const char *reason, const char *message)
         {"Disrupted", "Deleting the pod to accommodate the terminationTime ", "Karpenter"},
         {"EvictedByVPA", "Pod was evicted by VPA ", "Vertical Pod Autoscaler"},
     };
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-        if (str_equal(reason, known[i].reason) && str_starts_with(message, known[i].prefix))
-            return known[i].component;
+    EACH (item, known, ARRAY_SIZE(known))
+        if (str_equal(reason, item->reason) && str_starts_with(message, item->prefix))
+            return item->component;
     /* Its reason is the name of a plugin. */
     return str_ends_with(message, " node by sigs.k8s.io/descheduler") ? "descheduler" : NULL;
 }
@@ -155,8 +155,7 @@ static const char *eviction_cause(const char *message)
 
 bool message_is_of_volume(const char *reason)
 {
-    return str_equal(reason, "FailedAttachVolume") || str_equal(reason, "FailedMount") ||
-           str_equal(reason, "FailedMapVolume");
+    return IS_ONE_OF(reason, "FailedAttachVolume", "FailedMount", "FailedMapVolume");
 }
 
 const char *message_cause(const char *reason, const char *message)

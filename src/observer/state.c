@@ -95,8 +95,8 @@ static void add_status(cJSON *container, const cJSON *status, bool is_init)
 static void add_restart_size(cJSON *container, const cJSON *spec)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(TEXT_MAX);
-    const cJSON *policies = json_get(spec, "resizePolicy"), *policy = NULL;
-    cJSON_ArrayForEach (policy, policies) {
+    const cJSON *policies = json_get(spec, "resizePolicy");
+    JSON_EACH (policy, policies) {
         const char *name = json_str(policy, "resourceName");
         if (name && str_equal(json_str(policy, "restartPolicy"), "RestartContainer"))
             buf_addf(&text, "%s%s=%s/%s", text.length ? "," : "", name,
@@ -112,8 +112,8 @@ static void add_containers(cJSON *containers, const cJSON *pod, bool is_init)
     const cJSON *specs = json_path(pod, "spec", is_init ? "initContainers" : "containers", NULL);
     const cJSON *statuses =
         json_path(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses", NULL);
-    const cJSON *spec = NULL, *status = NULL;
-    cJSON_ArrayForEach (spec, specs) {
+    const cJSON *status = NULL;
+    JSON_EACH (spec, specs) {
         if (cJSON_GetArraySize(containers) == CONTAINERS_MAX)
             return;
         const char *name = json_str(spec, "name");
@@ -139,8 +139,8 @@ int64_t state_last_start_us(const cJSON *pod)
     static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
     int64_t last_us = 0;
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *statuses = json_path(pod, "status", lists[i], NULL), *status = NULL;
-        cJSON_ArrayForEach (status, statuses)
+        const cJSON *statuses = json_get(pod, "status", lists[i]);
+        JSON_EACH (status, statuses)
             last_us = MAX(last_us, time_of(json_str(kube_container_running(status), "startedAt")));
     }
     return last_us;
@@ -159,10 +159,10 @@ static bool is_gated(const cJSON *pod)
 bool state_pod_is_forced(const cJSON *pod)
 {
     const cJSON *spec = json_get(pod, "spec");
-    const char *phase = json_path_str(pod, "status", "phase", NULL);
+    const char *phase = json_str(pod, "status", "phase");
     return json_int64_or(json_get(pod, "metadata"), "deletionGracePeriodSeconds", -1) == 0 &&
            count_of(spec, "terminationGracePeriodSeconds") > 0 && json_str(spec, "nodeName") &&
-           (str_equal(phase, "Running") || str_equal(phase, "Pending"));
+           (IS_ONE_OF(phase, "Running", "Pending"));
 }
 
 cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
@@ -174,7 +174,7 @@ cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
     if (deleted && kube_object_is_deleting(pod) && is_same)
         json_set_item(state, MEMBER_DELETED_US, json_copy(deleted));
     add_text(state, HISTORY_REVISION, kube_object_label(pod, KUBE_REVISION_LABEL));
-    add_text(state, HISTORY_NODE, json_path_str(pod, "spec", "nodeName", NULL));
+    add_text(state, HISTORY_NODE, json_str(pod, "spec", "nodeName"));
     add_flag(state, MEMBER_READY, kube_object_condition_is_true(pod, "Ready"));
     add_number(state, MEMBER_READY_US,
                time_of(json_str(kube_object_condition(pod, "Ready"), "lastTransitionTime")));
@@ -209,8 +209,8 @@ void state_add_gate(cJSON *state, const cJSON *pod, const cJSON *before)
 cJSON *state_of_claim(const cJSON *claim)
 {
     cJSON *state = state_of_object(claim, false);
-    add_text(state, MEMBER_VOLUME, json_path_str(claim, "spec", "volumeName", NULL));
-    add_text(state, MEMBER_CAPACITY, json_path_str(claim, "status", "capacity", "storage", NULL));
+    add_text(state, MEMBER_VOLUME, json_str(claim, "spec", "volumeName"));
+    add_text(state, MEMBER_CAPACITY, json_str(claim, "status", "capacity", "storage"));
     return state;
 }
 
@@ -226,12 +226,11 @@ cJSON *state_of_workload(const cJSON *workload, const cJSON *before)
                  (was_orphaning || kube_object_has_finalizer(workload, "orphan")));
     json_add_int64(state, HISTORY_REPLICAS, json_int64_or(spec, "replicas", 1));
     add_number(state, MEMBER_START, count_of(json_get(spec, "ordinals"), "start"));
-    add_flag(state, MEMBER_ON_DELETE,
-             str_equal(json_path_str(spec, "updateStrategy", "type", NULL), "OnDelete"));
-    const char *when_scaled = json_path_str(spec, "persistentVolumeClaimRetentionPolicy", "whenScaled", NULL);
+    add_flag(state, MEMBER_ON_DELETE, str_equal(json_str(spec, "updateStrategy", "type"), "OnDelete"));
+    const char *when_scaled = json_str(spec, "persistentVolumeClaimRetentionPolicy", "whenScaled");
     add_flag(state, MEMBER_SCALE_DELETES, str_equal(when_scaled, "Delete"));
-    const cJSON *templates = json_get(spec, "volumeClaimTemplates"), *template = NULL;
-    cJSON_ArrayForEach (template, templates)
+    const cJSON *templates = json_get(spec, "volumeClaimTemplates");
+    JSON_EACH (template, templates)
         if (kube_object_name(template))
             json_append_str(json_get(state, MEMBER_CLAIMS) ?: json_add_array(state, MEMBER_CLAIMS),
                             kube_object_name(template));
@@ -261,7 +260,7 @@ static bool is_equal(const cJSON *a, const cJSON *b)
 
 static bool is_creating(const char *reason)
 {
-    return str_equal(reason, "ContainerCreating") || str_equal(reason, "PodInitializing");
+    return IS_ONE_OF(reason, "ContainerCreating", "PodInitializing");
 }
 
 bool state_serves(const cJSON *state)

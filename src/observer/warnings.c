@@ -155,8 +155,7 @@ static void keep_newest(struct pod_warnings *warnings)
 static void merge_cause(struct pod_warning *warning, struct warning_cause cause)
 {
     struct warning_cause *oldest = warning->causes;
-    for (size_t i = 0; i < warning->cause_count; i++) {
-        struct warning_cause *sum = &warning->causes[i];
+    EACH_MUTABLE (sum, warning->causes, warning->cause_count) {
         if (str_equal(sum->phrase, cause.phrase)) {
             sum->nodes = cause.last_us >= sum->last_us ? cause.nodes : sum->nodes;
             sum->first_us = MIN(sum->first_us, cause.first_us);
@@ -181,8 +180,7 @@ static void add_cause(void *context, const char *phrase, int64_t nodes)
 
 static void add(struct pod_warnings *warnings, struct pod_warning warning)
 {
-    for (size_t i = 0; i < warnings->count; i++) {
-        struct pod_warning *sum = &warnings->items[i];
+    EACH_MUTABLE (sum, warnings->items, warnings->count) {
         if (!str_equal(sum->reason, warning.reason) || !str_equal(sum->probe, warning.probe) ||
             !str_equal(sum->container, warning.container) || !str_equal(sum->missing, warning.missing) ||
             !str_equal(sum->driver, warning.driver) || !str_equal(sum->by, warning.by))
@@ -220,8 +218,7 @@ static void add_warning(struct pod_warnings *warnings, struct pod_warning warnin
     if (str_equal(reason, "Preempting") || (str_equal(reason, "Evicted") && warning.cause_count))
         warning.by = "kubelet";
     /* Other messages can be a command's output. */
-    bool names_objects = str_equal(warning.reason, "FailedMount") || str_equal(warning.reason, "Failed") ||
-                         str_equal(warning.reason, "FailedScheduling");
+    bool names_objects = IS_ONE_OF(warning.reason, "FailedMount", "Failed", "FailedScheduling");
     warning.missing = names_objects ? pod_warnings_next_missing(&message) : NULL;
     if (!warning.missing)
         add(warnings, warning);
@@ -251,7 +248,7 @@ static void add_normal(struct pod_warnings *events, struct pod_warning event, co
 struct event_facts event_facts_of(const cJSON *event)
 {
     const char *message = json_str(event, "message") ?: "";
-    const char *field = json_path_str(event, "involvedObject", "fieldPath", NULL);
+    const char *field = json_str(event, "involvedObject", "fieldPath");
     const cJSON *series = json_get(event, "series");
     int64_t count = json_int64_or(series ? series : event, "count", 1);
     int64_t first_us = time_or(event, "firstTimestamp", time_or(event, "eventTime", 0));
@@ -309,10 +306,10 @@ void pod_warnings_add(struct pod_warnings *warnings, const cJSON *event)
 static void parse(const cJSON *list, const char *uid, const char *type, struct pod_warnings *ret)
 {
     *ret = (struct pod_warnings){.status = WARNINGS_READ};
-    const cJSON *events = json_get(list, "items"), *event = NULL;
-    cJSON_ArrayForEach (event, events)
+    const cJSON *events = json_get(list, "items");
+    JSON_EACH (event, events)
         if (str_equal(json_str(event, "type"), type) &&
-            str_equal(json_path_str(event, "involvedObject", "uid", NULL), uid))
+            str_equal(json_str(event, "involvedObject", "uid"), uid))
             pod_warnings_add(ret, event);
     keep_newest(ret);
 }
@@ -334,13 +331,11 @@ static cJSON *describe(const struct pod_warning *warning)
     json_add_int64(item, MEMBER_COUNT, warning->count);
     json_add_int64(item, MEMBER_FIRST_US, warning->first_us);
     json_add_int64(item, MEMBER_LAST_US, warning->last_us);
-    for (size_t i = 0; i < warning->cause_count; i++) {
-        const struct warning_cause *cause = &warning->causes[i];
+    EACH (cause, warning->causes, warning->cause_count)
         json_append_item(json_get(item, MEMBER_CAUSES) ?: json_add_array(item, MEMBER_CAUSES),
                          json_make("{%s: %s, %s: %p, %s: %jd, %s: %jd}", MEMBER_PHRASE, cause->phrase,
                                    MEMBER_NODES, cause->nodes ? json_new_int64(cause->nodes) : NULL,
                                    MEMBER_FIRST_US, cause->first_us, MEMBER_LAST_US, cause->last_us));
-    }
     return item;
 }
 
@@ -349,8 +344,8 @@ static cJSON *describe_all(struct pod_warnings *events)
 {
     keep_newest(events);
     cJSON *items = events->count ? json_new_array() : NULL;
-    for (size_t i = 0; i < events->count; i++)
-        json_append_item(items, describe(&events->items[i]));
+    EACH (event, events->items, events->count)
+        json_append_item(items, describe(event));
     pod_warnings_done(events);
     return items;
 }

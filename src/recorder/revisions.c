@@ -52,7 +52,7 @@ static char *identity_of(const struct cached_revision *revision)
 
 static const char *chart_of(const cJSON *template)
 {
-    return json_path_str(template, "metadata", "labels", "helm.sh/chart", NULL);
+    return json_str(template, "metadata", "labels", "helm.sh/chart");
 }
 
 /* from may be NULL. */

@@ -140,8 +140,8 @@ static void expect(struct controller *controller, const struct recorded_set *set
     str_replace(&tracked->uid, set->uid);
     tracked->generation = 1;
     tracked->replicas = (int)json_int64_or(settings, "replicas", 1);
-    tracked->deletes_claims = str_equal(
-        json_path_str(settings, "persistentVolumeClaimRetentionPolicy", "whenDeleted", NULL), "Delete");
+    tracked->deletes_claims =
+        str_equal(json_str(settings, "persistentVolumeClaimRetentionPolicy", "whenDeleted"), "Delete");
     tracked->unseen_us = watched_us;
 }
 

@@ -56,8 +56,7 @@ const cJSON *backup_find_for_resize(const cJSON *revisions, const char *namespac
                                     const cJSON *set)
 {
     const cJSON *found = NULL;
-    const cJSON *revision = NULL;
-    cJSON_ArrayForEach (revision, revisions) {
+    JSON_EACH (revision, revisions) {
         if (!str_equal(kube_object_name(backup_resize_manifest(revision)), name) ||
             (namespace && !str_equal(kube_object_namespace(revision), namespace)))
             continue;
@@ -104,8 +103,7 @@ cJSON *backup_pods(const cJSON *backup)
 void backup_put_claims(cJSON *backup, const cJSON *claims)
 {
     CLEANUP_JSON cJSON *uids = json_new_object();
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, claims)
+    JSON_EACH (claim, claims)
         if (kube_object_uid(claim) && !kube_object_is_deleting(claim))
             json_set_item(uids, kube_object_name(claim), json_make("{uid: %s}", kube_object_uid(claim)));
     CLEANUP_FREE char *text = json_print_sorted(uids);
@@ -151,10 +149,9 @@ static void remove_finalizer(cJSON *metadata, const char *name)
 
 static void take_metadata(cJSON *metadata, const cJSON *maps)
 {
-    const cJSON *map = NULL, *member = NULL;
-    cJSON_ArrayForEach (map, maps)
-        cJSON_ArrayForEach (member, map)
-            if ((str_equal(map->string, "labels") || str_equal(map->string, "annotations")) && member->string)
+    JSON_EACH (map, maps)
+        JSON_EACH (member, map)
+            if ((IS_ONE_OF(map->string, "labels", "annotations")) && member->string)
                 json_set_item(json_ensure_object(metadata, map->string), member->string, json_copy(member));
 }
 
@@ -163,8 +160,7 @@ static void take_metadata(cJSON *metadata, const cJSON *maps)
 static void take_changes(cJSON *statefulset, const cJSON *backup)
 {
     CLEANUP_JSON cJSON *patch = read_changes(backup);
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, patch) {
+    JSON_EACH (member, patch) {
         if (str_equal(member->string, "metadata"))
             take_metadata(json_get(statefulset, "metadata"), member);
         else if (cJSON_IsNull(member))

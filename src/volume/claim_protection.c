@@ -38,12 +38,12 @@ static bool has_option(const char *options, const char *option)
 static cJSON *find_missing(const cJSON *object, bool is_orphan)
 {
     cJSON *missing = NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(protections); i++) {
-        const char *key = protections[i].annotation, *options = json_str(missing, key);
+    EACH (protection, protections, ARRAY_SIZE(protections)) {
+        const char *key = protection->annotation, *options = json_str(missing, key);
         options = options ?: kube_object_annotation(object, key) ?: "";
-        if ((is_orphan && !protections[i].is_for_orphans) || has_option(options, protections[i].option))
+        if ((is_orphan && !protection->is_for_orphans) || has_option(options, protection->option))
             continue;
-        CLEANUP_FREE char *merged = xasprintf("%s%s%s", protections[i].option, *options ? "," : "", options);
+        CLEANUP_FREE char *merged = xasprintf("%s%s%s", protection->option, *options ? "," : "", options);
         missing = missing ? missing : json_new_object();
         json_set_str(missing, key, merged);
     }
@@ -63,8 +63,7 @@ cJSON *claim_protection_patch(cJSON *annotations)
 void claim_protection_add(cJSON *claim)
 {
     CLEANUP_JSON cJSON *missing = claim_protection_missing(claim);
-    const cJSON *annotation = NULL;
-    cJSON_ArrayForEach (annotation, missing)
+    JSON_EACH (annotation, missing)
         json_set_item(json_ensure_object(json_get(claim, "metadata"), "annotations"), annotation->string,
                       json_copy(annotation));
 }

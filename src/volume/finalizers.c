@@ -9,16 +9,15 @@
 
 static const cJSON *finalizers_of(const cJSON *object)
 {
-    return json_path(object, "metadata", "finalizers", NULL);
+    return json_get(object, "metadata", "finalizers");
 }
 
 static int count_garbage_collectors(const cJSON *object)
 {
     int count = 0;
-    const cJSON *finalizer = NULL;
-    cJSON_ArrayForEach (finalizer, finalizers_of(object)) {
+    JSON_EACH (finalizer, finalizers_of(object)) {
         const char *name = cJSON_GetStringValue(finalizer);
-        if (str_equal(name, "orphan") || str_equal(name, "foregroundDeletion"))
+        if (IS_ONE_OF(name, "orphan", "foregroundDeletion"))
             count++;
     }
     return count;

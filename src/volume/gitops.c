@@ -6,11 +6,8 @@
 
 static bool has_manager(const cJSON *object, const char *prefix)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(object, "metadata", "managedFields", NULL))
-        if (str_starts_with(json_str(entry, "manager") ?: "", prefix))
-            return true;
-    return false;
+    return JSON_ANY(entry, json_get(object, "metadata", "managedFields"),
+                    str_starts_with(json_str(entry, "manager") ?: "", prefix));
 }
 
 bool gitops_is_argo_cd(const cJSON *object)
@@ -36,8 +33,7 @@ char *gitops_source(const cJSON *object)
         return xstrdup("the manifest that Argo CD deploys");
     if (gitops_is_flux(object))
         return xstrdup("the manifest that Flux deploys");
-    bool is_applied =
-        kube_object_annotation(object, "kubectl.kubernetes.io/last-applied-configuration") ||
-        kube_fields_entry(json_path(object, "metadata", "managedFields", NULL), "kubectl", "Apply");
+    bool is_applied = kube_object_annotation(object, "kubectl.kubernetes.io/last-applied-configuration") ||
+                      kube_fields_entry(json_get(object, "metadata", "managedFields"), "kubectl", "Apply");
     return is_applied ? xstrdup("the manifest that kubectl applies") : NULL;
 }

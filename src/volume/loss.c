@@ -21,8 +21,7 @@ enum { NAMED_MAX = 5 };
  * first. Later it has the managedFields of its predecessor, which are older than the object itself. */
 static bool is_from_backup(const cJSON *set)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL)) {
+    JSON_EACH (entry, json_get(set, "metadata", "managedFields")) {
         int64_t written_us = 0;
         if (time_parse_rfc3339(json_str(entry, "time") ?: "", &written_us, NULL) == 0 &&
             written_us < kube_object_created_us(set) - ADMISSION_US)
@@ -48,9 +47,8 @@ static bool remains(const cJSON *objects, const cJSON *was)
 static bool is_rollout(const struct loss_input *input)
 {
     const cJSON *old = backup_manifest(input->backup);
-    return !json_equal(json_path(input->set, "spec", "template", NULL),
-                       json_path(old, "spec", "template", NULL)) &&
-           kube_object_find(input->revisions, json_path_str(old, "status", "updateRevision", NULL));
+    return !json_equal(json_get(input->set, "spec", "template"), json_get(old, "spec", "template")) &&
+           kube_object_find(input->revisions, json_str(old, "status", "updateRevision"));
 }
 
 /* is_ours: the StatefulSet was created from the backup. It then has fewer replicas only if a user asked for
@@ -74,8 +72,7 @@ static char *count_lost(const struct loss_input *input, const cJSON *before, con
 {
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
     int count = 0;
-    const cJSON *was = NULL;
-    cJSON_ArrayForEach (was, before)
+    JSON_EACH (was, before)
         if (is_lost(input, was, is_ours) && ++count <= NAMED_MAX)
             buf_addf(&names, "%s%s", count > 1 ? ", " : "", was->string);
     if (count == 0)

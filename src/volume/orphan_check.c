@@ -26,9 +26,8 @@ struct unjournaled_request orphan_check_request(const cJSON *pod)
 /* Containers are compared by position, because an update of a pod cannot add, remove or reorder them. */
 static bool changes_image(const cJSON *pod, const cJSON *admitted, const char *list)
 {
-    const cJSON *container = NULL;
     int i = 0;
-    cJSON_ArrayForEach (container, json_path(admitted, "spec", list, NULL)) {
+    JSON_EACH (container, json_path(admitted, "spec", list, NULL)) {
         const cJSON *before = cJSON_GetArrayItem(json_path(pod, "spec", list, NULL), i++);
         if (!str_equal(json_str(container, "image"), json_str(before, "image")))
             return true;

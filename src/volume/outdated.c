@@ -14,8 +14,8 @@ static const char *suffix_of(const cJSON *object, const cJSON *set)
     const char *name = kube_object_name(object);
     if (!name || !str_starts_with(name, prefix) || strchr(name + strlen(prefix), '-') ||
         kube_object_is_deleting(object) ||
-        !step_is_contained(json_path(set, "spec", "selector", "matchLabels", NULL),
-                           json_path(object, "metadata", "labels", NULL)))
+        !step_is_contained(json_get(set, "spec", "selector", "matchLabels"),
+                           json_get(object, "metadata", "labels")))
         return NULL;
     return name + strlen(prefix);
 }
@@ -23,8 +23,7 @@ static const char *suffix_of(const cJSON *object, const cJSON *set)
 static bool has_original_pod(const cJSON *backup, const cJSON *pods, bool must_be_orphan)
 {
     CLEANUP_JSON cJSON *before = backup_pods(backup);
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         if (!suffix_of(pod, backup_manifest(backup)) || (must_be_orphan && kube_object_controller(pod)))
             continue;
         /* The backup of a very large StatefulSet lists no pods. A pod then counts as original if it is not
@@ -45,8 +44,7 @@ bool backup_has_lost_pods(const cJSON *backup, const cJSON *pods)
 /* A pod of a later scale-up, which the recreated StatefulSet would delete. */
 static const cJSON *find_added_pod(const cJSON *manifest, const cJSON *recreation, const cJSON *pods)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         const char *suffix = suffix_of(pod, manifest);
         if (!suffix || suffix[strspn(suffix, "0123456789")] != '\0')
             continue;
@@ -60,17 +58,17 @@ static const cJSON *find_added_pod(const cJSON *manifest, const cJSON *recreatio
 /* A revision with another pod template and a higher number than `own`. A rollback raises the number too. */
 static const cJSON *find_newer_revision(const cJSON *recreation, const cJSON *own, const cJSON *revisions)
 {
-    const cJSON *newest = own, *revision = NULL;
-    cJSON_ArrayForEach (revision, revisions)
+    const cJSON *newest = own;
+    JSON_EACH (revision, revisions)
         if (suffix_of(revision, recreation) &&
             json_int64_or(revision, "revision", 0) > json_int64_or(newest, "revision", 0))
             newest = revision;
-    const cJSON *stored = json_path(newest, "data", "spec", "template", NULL);
+    const cJSON *stored = json_get(newest, "data", "spec", "template");
     if (newest == own || !stored)
         return NULL;
     CLEANUP_JSON cJSON *template = json_copy(stored);
     json_remove(template, "$patch");
-    return json_equal(template, json_path(recreation, "spec", "template", NULL)) ? NULL : newest;
+    return json_equal(template, json_get(recreation, "spec", "template")) ? NULL : newest;
 }
 
 /* An uninstall while the StatefulSet is absent leaves its orphaned pods behind, so they prove nothing. The
@@ -78,7 +76,7 @@ static const cJSON *find_newer_revision(const cJSON *recreation, const cJSON *ow
  * too. */
 static char *why_uninstalled(const cJSON *backup, const struct backup_remains *remains)
 {
-    const cJSON *owners = json_path(backup_manifest(backup), "metadata", "ownerReferences", NULL);
+    const cJSON *owners = json_get(backup_manifest(backup), "metadata", "ownerReferences");
     const char *service = kube_object_annotation(backup, BACKUP_SERVICE);
     int gone = cJSON_GetArraySize(remains->gone_owners);
     if (gone > 0 && gone == cJSON_GetArraySize(owners))
@@ -101,7 +99,7 @@ char *backup_why_outdated(const cJSON *backup, const struct backup_remains *rema
         return uninstalled;
     const cJSON *manifest = backup_manifest(backup), *pods = remains->pods, *revisions = remains->revisions;
     CLEANUP_JSON cJSON *recreation = backup_recreation(backup);
-    const char *update = json_path_str(manifest, "status", "updateRevision", NULL);
+    const char *update = json_str(manifest, "status", "updateRevision");
     const cJSON *own = update ? kube_object_find(revisions, update) : NULL;
     const cJSON *newer = find_newer_revision(recreation, own, revisions);
     const cJSON *added = find_added_pod(manifest, recreation, pods);

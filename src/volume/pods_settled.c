@@ -18,7 +18,7 @@ static int64_t index_of(const struct pods_settled_input *wish, const cJSON *pod)
     const char *dash = strrchr(kube_object_name(pod), '-');
     if (!dash || !dash[1] || dash[1 + strspn(dash + 1, "0123456789")] != '\0')
         return INT64_MAX;
-    int64_t start = json_int64_or(json_path(wish->set, "spec", "ordinals", NULL), "start", 0);
+    int64_t start = json_int64_or(json_get(wish->set, "spec", "ordinals"), "start", 0);
     return strtoll(dash + 1, NULL, 10) - start;
 }
 
@@ -61,8 +61,7 @@ char *pods_unsettled_phrase(const struct pods_settled_input *wish)
                          kind ? kind : "set");
     int64_t wanted = json_int64_or(json_get(wish->set, "spec"), "replicas", 1);
     int64_t there = 0;
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, wish->pods) {
+    JSON_EACH (pod, wish->pods) {
         if (!kube_object_name(pod) || !kube_object_is_controlled_by(pod, uid))
             continue;
         there++;
@@ -81,8 +80,7 @@ bool pods_list_is_stale(int64_t asked_us, int64_t now_us, int *times)
 int pods_count_owned(const cJSON *pods, const char *uid)
 {
     int count = 0;
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods)
+    JSON_EACH (pod, pods)
         count += kube_object_is_owned_by(pod, uid);
     return count;
 }

@@ -76,10 +76,10 @@ static bool read_exponent(const char *text, size_t length, int64_t *ret)
 
 static bool read_suffix(const char *text, size_t length, struct parts *parts)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)
-        if (strlen(suffixes[i].text) == length && memcmp(suffixes[i].text, text, length) == 0) {
-            parts->format = suffixes[i].format;
-            parts->exponent = suffixes[i].exponent;
+    EACH (suffix, suffixes, ARRAY_SIZE(suffixes))
+        if (strlen(suffix->text) == length && memcmp(suffix->text, text, length) == 0) {
+            parts->format = suffix->format;
+            parts->exponent = suffix->exponent;
             return true;
         }
     parts->format = QUANTITY_EXPONENT;
@@ -260,9 +260,9 @@ char *quantity_exact_text(const struct quantity *quantity)
 
 static const char *suffix_text(enum quantity_format format, int exponent)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)
-        if (suffixes[i].format == format && suffixes[i].exponent == exponent)
-            return suffixes[i].text;
+    EACH (suffix, suffixes, ARRAY_SIZE(suffixes))
+        if (suffix->format == format && suffix->exponent == exponent)
+            return suffix->text;
     return NULL;
 }
 

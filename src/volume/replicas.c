@@ -17,13 +17,13 @@ int64_t replicas_of(const cJSON *set)
 
 bool replicas_include(const cJSON *set, int64_t ordinal)
 {
-    int64_t start = json_int64_or(json_path(set, "spec", "ordinals", NULL), "start", 0);
+    int64_t start = json_int64_or(json_get(set, "spec", "ordinals"), "start", 0);
     return ordinal >= start && ordinal - start < replicas_of(set);
 }
 
 static const cJSON *managers_of(const cJSON *set)
 {
-    return json_path(set, "metadata", "managedFields", NULL);
+    return json_get(set, "metadata", "managedFields");
 }
 
 static bool owns(const cJSON *entry, const char *field)
@@ -33,7 +33,7 @@ static bool owns(const cJSON *entry, const char *field)
 
 static bool owns_last_applied(const cJSON *entry)
 {
-    return json_path(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" LAST_APPLIED, NULL) != NULL;
+    return json_get(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" LAST_APPLIED) != NULL;
 }
 
 /* Whether this entry of managedFields comes from deploying a whole manifest, which alone includes the
@@ -73,8 +73,7 @@ static struct owners owners_of(const cJSON *set)
 {
     struct owners owners = {0};
     int manifests = 0;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, managers_of(set)) {
+    JSON_EACH (entry, managers_of(set)) {
         if (!owns(entry, "f:replicas"))
             continue;
         const char *manager = json_str(entry, "manager") ?: "";
@@ -107,14 +106,12 @@ static bool deploys_replicas(const cJSON *set, const char *manager, const struct
  * which manager deploys the StatefulSet, so all are checked. */
 static bool is_editor(const char *manager)
 {
-    return str_equal(manager, "kubectl-edit") || str_equal(manager, "kubectl-patch") ||
-           str_equal(manager, "kubectl-replace") || str_equal(manager, SIZES_PLAN_MANAGER);
+    return IS_ONE_OF(manager, "kubectl-edit", "kubectl-patch", "kubectl-replace", SIZES_PLAN_MANAGER);
 }
 
 static bool all_deploy_replicas(const cJSON *set, const struct owners *owners)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, managers_of(set))
+    JSON_EACH (entry, managers_of(set))
         if ((owns(entry, "f:selector") || owns_last_applied(entry)) &&
             !deploys_replicas(set, json_str(entry, "manager") ?: "", owners))
             return false;
@@ -134,7 +131,7 @@ static bool has_all_replicas(const cJSON *set, const cJSON *manifest)
      * then scales down on purpose. */
     if (manifest)
         return replicas_of(manifest) >= replicas_of(set) ||
-               (owners.have_manifests && json_path(manifest, "spec", "replicas", NULL));
+               (owners.have_manifests && json_get(manifest, "spec", "replicas"));
     return deployer && !is_editor(deployer) ? deploys_replicas(set, deployer, &owners)
                                             : all_deploy_replicas(set, &owners);
 }

@@ -8,7 +8,7 @@
 
 static const cJSON *owners_of(const cJSON *claim)
 {
-    return json_path(claim, "metadata", "ownerReferences", NULL);
+    return json_get(claim, "metadata", "ownerReferences");
 }
 
 static bool is_kind(const cJSON *owner, const char *kind)
@@ -18,8 +18,7 @@ static bool is_kind(const cJSON *owner, const char *kind)
 
 bool retention_is_needed(const cJSON *set)
 {
-    return str_equal(json_path_str(set, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled", NULL),
-                     "Delete");
+    return str_equal(json_str(set, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"), "Delete");
 }
 
 cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *namespace_uid,
@@ -31,8 +30,7 @@ cJSON *retention_begin_patch(const cJSON *claim, const cJSON *set, const char *n
      * a leader could end the retention as its own leftover while the command relies on it. */
     bool takes_over = !declared && retention_declared_sizes(claim);
     CLEANUP_JSON cJSON *owners = json_new_array();
-    const cJSON *owner = NULL;
-    cJSON_ArrayForEach (owner, owners_of(claim)) {
+    JSON_EACH (owner, owners_of(claim)) {
         if (!is_kind(owner, "Namespace"))
             json_append_item(owners, json_copy(owner));
         else if (!takes_over)
@@ -60,11 +58,7 @@ bool retention_holds(const cJSON *claim, const char *set_name)
 
 bool retention_holds_any(const cJSON *claims, const char *set_name)
 {
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, claims)
-        if (retention_holds(claim, set_name))
-            return true;
-    return false;
+    return JSON_ANY(claim, claims, retention_holds(claim, set_name));
 }
 
 /* The PVC's pod still exists, but is beyond the replicas. The StatefulSet controller is about to make that
@@ -84,8 +78,7 @@ cJSON *retention_end_patch(const cJSON *claim, const cJSON *set, const cJSON *po
     if (has_surplus_pod(claim, set, pods))
         return NULL;
     CLEANUP_JSON cJSON *owners = json_new_array();
-    const cJSON *owner = NULL;
-    cJSON_ArrayForEach (owner, owners_of(claim)) {
+    JSON_EACH (owner, owners_of(claim)) {
         if (is_kind(owner, "Pod") ||
             (is_kind(owner, "StatefulSet") && !str_equal(json_str(owner, "uid"), kube_object_uid(set))))
             return NULL;

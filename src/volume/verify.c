@@ -9,8 +9,7 @@ enum { TEXT_MAX = 1 << 16 };
 static int64_t restarts_of(const cJSON *pod)
 {
     int64_t restarts = 0;
-    const cJSON *status = NULL;
-    cJSON_ArrayForEach (status, json_path(pod, "status", "containerStatuses", NULL))
+    JSON_EACH (status, json_get(pod, "status", "containerStatuses"))
         restarts += json_int64_or(status, "restartCount", 0);
     return restarts;
 }
@@ -18,8 +17,7 @@ static int64_t restarts_of(const cJSON *pod)
 cJSON *verify_snapshot(const cJSON *pods)
 {
     cJSON *pod_snapshot = json_new_object();
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         if (!kube_object_name(pod) || !kube_object_uid(pod) || kube_object_is_deleting(pod))
             continue;
         json_set_item(pod_snapshot, kube_object_name(pod),
@@ -31,9 +29,8 @@ cJSON *verify_snapshot(const cJSON *pods)
 char *verify_compare(const cJSON *pod_snapshot, const cJSON *pods)
 {
     int same = 0;
-    const cJSON *pod = NULL;
     CLEANUP_BUF struct buf others = BUF_INIT(TEXT_MAX);
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         const char *name = kube_object_name(pod);
         const cJSON *seen = name ? json_get(pod_snapshot, name) : NULL;
         if (seen && !str_equal(json_str(seen, "uid"), kube_object_uid(pod)))
@@ -55,12 +52,10 @@ char *verify_compare(const cJSON *pod_snapshot, const cJSON *pods)
 const cJSON *verify_find_dead_owner(const cJSON *pods, const char *kind, const char *name, const char *uid,
                                     const char **ret_uid)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         if (kube_object_is_deleting(pod) || !kube_object_name(pod))
             continue;
-        const cJSON *owner = NULL;
-        cJSON_ArrayForEach (owner, json_path(pod, "metadata", "ownerReferences", NULL)) {
+        JSON_EACH (owner, json_get(pod, "metadata", "ownerReferences")) {
             if (!str_equal(json_str(owner, "kind"), kind) ||
                 !(uid ? str_equal(json_str(owner, "uid"), uid) : str_equal(json_str(owner, "name"), name)))
                 continue;

@@ -131,9 +131,9 @@ int activities_read_loose(const struct audit *audit, const struct audit_filter *
 
 void activities_done(struct activities *activities)
 {
-    for (size_t i = 0; i < activities->count; i++) {
-        free(activities->items[i].step);
-        free(activities->items[i].wait);
+    EACH (activity, activities->items, activities->count) {
+        free(activity->step);
+        free(activity->wait);
     }
     free(activities->items);
     *activities = (struct activities){0};

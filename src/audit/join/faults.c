@@ -39,8 +39,5 @@ void faults_add(struct faults *faults, struct fault fault)
 
 const struct fault *faults_find(const struct faults *faults, enum fault_kind kind)
 {
-    for (size_t i = 0; i < faults->count; i++)
-        if (faults->items[i].kind == kind)
-            return &faults->items[i];
-    return NULL;
+    return FIND(fault, faults->items, faults->count, fault->kind == kind);
 }

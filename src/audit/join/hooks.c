@@ -222,8 +222,7 @@ static void take_results(const struct reading *reading, const struct activity *w
     if (!activity_is_applied(write) || !str_equal(write->begin->action, "advance"))
         return;
     CLEANUP_JSON cJSON *hooks = facts_of_hooks(write->begin);
-    const cJSON *facts = NULL;
-    cJSON_ArrayForEach (facts, hooks)
+    JSON_EACH (facts, hooks)
         take_result(reading, write, facts);
 }
 
@@ -234,14 +233,13 @@ void hooks_add(struct hook_attempts *hooks, const struct audit *audit,
     while (hooks->first_recent < hooks->count &&
            hooks->items[hooks->first_recent].ended_us + HOOK_CONTINUE_US < operation->record.begun_us)
         hooks->first_recent++;
-    for (size_t i = 0; i < activities->count; i++) {
-        take_create(&reading, &activities->items[i], activities->items + activities->count);
-        take_wait(&reading, &activities->items[i]);
+    EACH (activity, activities->items, activities->count) {
+        take_create(&reading, activity, activities->items + activities->count);
+        take_wait(&reading, activity);
     }
-    for (size_t i = 0; i < activities->count; i++)
-        take_results(&reading, &activities->items[i]);
-    for (size_t i = 0; i < operation->notes.trouble_count; i++) {
-        const struct noted_trouble *trouble = &operation->notes.troubles[i];
+    EACH (activity, activities->items, activities->count)
+        take_results(&reading, activity);
+    EACH (trouble, operation->notes.troubles, operation->notes.trouble_count) {
         if (!str_equal(trouble->reason, HISTORY_REASON_HOOK_FAILED))
             continue;
         struct hook_attempt *attempt = hooks_find_runner(hooks, trouble->namespace, trouble->name);
@@ -348,8 +346,7 @@ const struct hook_attempt *hooks_find_cause(const struct hook_attempts *hooks,
                                             const struct label_move *change)
 {
     const struct hook_attempt *found = NULL;
-    for (size_t i = 0; i < hooks->count; i++) {
-        const struct hook_attempt *attempt = &hooks->items[i];
+    EACH (attempt, hooks->items, hooks->count) {
         if (attempt->begun_us > change->at_us || attempt->ended_us + HOOK_SWITCHOVER_US < change->at_us ||
             !str_equal(attempt->owner, change->owner) || !str_equal(attempt->namespace, change->namespace))
             continue;

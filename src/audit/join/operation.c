@@ -50,9 +50,9 @@ const char *repair_left_down(const struct whole_operation *operation)
 {
     if (!operation_is_pod_repair(operation) || !str_equal(operation->record.outcome, "completed"))
         return NULL;
-    for (size_t i = 0; i < operation->notes.outage_count; i++)
-        if (operation->notes.outages[i].up_us > operation->record.ended_us + US_PER_S)
-            return operation->notes.outages[i].pod;
+    EACH (outage, operation->notes.outages, operation->notes.outage_count)
+        if (outage->up_us > operation->record.ended_us + US_PER_S)
+            return outage->pod;
     return NULL;
 }
 

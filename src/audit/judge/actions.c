@@ -29,8 +29,7 @@ static const struct fault *find_release_error(const struct incidents *incidents,
     const struct workload_time start = {operation->record.namespace, operation->owner, 0,
                                         operation->record.begun_us};
     bool has_states = !older_applies(incidents, &start);
-    for (size_t i = 0; i < operation->faults.count; i++) {
-        const struct fault *fault = &operation->faults.items[i];
+    EACH (fault, operation->faults.items, operation->faults.count) {
         if (fault->kind != FAULT_NOTE || !fault_is_error(fault))
             continue;
         const char *stall = fault->note.stall;
@@ -63,7 +62,7 @@ static void describe_release(struct incidents *incidents, const struct whole_ope
 static bool is_action(const struct whole_operation *operation)
 {
     const char *kind = operation->record.kind;
-    if (str_equal(kind, "cleanup") || str_equal(kind, "settings")) /* the controller's housekeeping */
+    if (IS_ONE_OF(kind, "cleanup", "settings")) /* the controller's housekeeping */
         return false;
     if (str_equal(operation->changes, HISTORY_CAUSE_PATH)) /* it only explains another edit */
         return false;
@@ -136,8 +135,7 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
 
 void actions_add_noted_edits(struct incidents *incidents)
 {
-    for (size_t i = 0; i < incidents->notes.notice_count; i++) {
-        const struct noted_notice *notice = &incidents->notes.notices[i];
+    EACH (notice, incidents->notes.notices, incidents->notes.notice_count) {
         if (notice->type == NOTICE_EDIT)
             APPEND(
                 incidents->actions, incidents->action_count,

@@ -7,8 +7,7 @@
 void signs_add_components(struct incidents *incidents)
 {
     const struct components_noted *all = &incidents->notes.components;
-    for (size_t i = 0; i < all->count; i++) {
-        const struct component_down *down = &all->downs[i];
+    EACH (down, all->downs, all->count) {
         const struct component_note *note = down->troubled ?: down->first;
         if (!down->is_incident)
             continue;
@@ -28,8 +27,8 @@ void signs_add_components(struct incidents *incidents)
 const struct component_down *incident_worst_component(const struct incident *incident)
 {
     const struct component_down *worst = NULL;
-    for (size_t i = 0; i < incident->sign_count; i++) {
-        const struct component_down *down = incident->signs[i].component;
+    EACH (sign, incident->signs, incident->sign_count) {
+        const struct component_down *down = sign->component;
         if (down && (!worst || component_downs_compare(down, worst) < 0))
             worst = down;
     }

@@ -56,8 +56,7 @@ static void blame(const struct blaming *blaming, const struct run *run, const ch
 static bool shows_reboot(const struct noted_state *state)
 {
     const struct member_container *failed = state_find_failure(state);
-    return failed && (str_equal(failed->exit_reason, "Unknown") ||
-                      str_equal(failed->exit_reason, "ContainerStatusUnknown"));
+    return failed && (IS_ONE_OF(failed->exit_reason, "Unknown", "ContainerStatusUnknown"));
 }
 
 static bool is_disrupted(const struct noted_state *state)
@@ -90,10 +89,10 @@ static void find_disruptions(struct blaming *blaming)
     const struct workload *workload = blaming->workload;
     struct disruption *all = NULL;
     size_t count = 0, kept = 0;
-    for (size_t i = 0; i < workload->member_count; i++)
-        for (const struct noted_state *state = workload->members[i].items; state; state = state_next(state))
+    EACH (member, workload->members, workload->member_count)
+        for (const struct noted_state *state = member->items; state; state = state_next(state))
             if (is_disrupted(state))
-                APPEND(all, count, disruption_of(&workload->members[i], state));
+                APPEND(all, count, disruption_of(member, state));
     SORT(all, count, by_start);
     for (size_t i = 0; i < count; i++) {
         if (kept > 0 && all[i].since_us <= all[kept - 1].until_us)
@@ -177,9 +176,9 @@ static void container_exits(const struct blaming *blaming, const struct run *run
  * recorded. */
 static const char *find_obstacle(const struct noted_state *state)
 {
-    for (size_t i = 0; i < state->container_count; i++) {
-        const char *reason = state->containers[i].waiting;
-        if (!reason || str_equal(reason, "ContainerCreating") || str_equal(reason, "PodInitializing"))
+    EACH (container, state->containers, state->container_count) {
+        const char *reason = container->waiting;
+        if (!reason || IS_ONE_OF(reason, "ContainerCreating", "PodInitializing"))
             continue;
         if (!str_equal(reason, "CrashLoopBackOff") || state_has_older_pod(state))
             return reason;
@@ -324,8 +323,8 @@ static void (*const rules[])(const struct blaming *, const struct run *) = {
 /* A pod without a readiness gate is still Ready from before its update, until its container restarts. */
 static bool serves_on_revision(const struct noted_state *state)
 {
-    for (size_t i = 0; i < state->container_count; i++)
-        if (state->containers[i].stop_by_us == INT64_MAX)
+    EACH (container, state->containers, state->container_count)
+        if (container->stop_by_us == INT64_MAX)
             return false;
     return state->is_ready;
 }
@@ -361,7 +360,7 @@ void failures_find(struct incidents *incidents, const struct workload *workload)
         return;
     struct blaming blaming = {.incidents = incidents, .workload = workload};
     find_disruptions(&blaming);
-    for (size_t i = 0; i < workload->member_count; i++)
-        judge_member(&blaming, &workload->members[i]);
+    EACH (member, workload->members, workload->member_count)
+        judge_member(&blaming, member);
     free(blaming.disruptions);
 }

@@ -286,8 +286,7 @@ static int by_start(const void *a, const void *b)
 void incidents_group(struct incidents *incidents)
 {
     struct incident *last = NULL;
-    for (size_t i = 0; i < incidents->sign_count; i++) {
-        const struct sign *sign = &incidents->signs[i];
+    EACH (sign, incidents->signs, incidents->sign_count) {
         if (!sign->is_bad)
             continue;
         if (!last || !belongs(incidents, last, sign))
@@ -301,8 +300,8 @@ void incidents_group(struct incidents *incidents)
         extend(last, sign);
         extend_to_recovery(last, sign);
     }
-    for (size_t i = 0; i < incidents->count; i++)
-        extend_to_first_loss(incidents, &incidents->items[i]);
+    EACH_MUTABLE (incident, incidents->items, incidents->count)
+        extend_to_first_loss(incidents, incident);
     link_actions(incidents);
 }
 

@@ -23,8 +23,7 @@ static void add_edges(struct incidents *incidents, struct workload_time time)
 
 void incidents_find_edges(struct incidents *incidents)
 {
-    for (size_t i = 0; i < incidents->sign_count; i++) {
-        const struct sign *sign = &incidents->signs[i];
+    EACH (sign, incidents->signs, incidents->sign_count) {
         if (sign->is_bad)
             add_edges(incidents, sign->time);
         if (sign->is_bad && sign->outage)

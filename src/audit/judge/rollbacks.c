@@ -47,10 +47,7 @@ static bool has_served(const struct noted_states *member, const char *revision, 
 
 static bool any_pod_has_served(const struct workload *workload, const char *revision, int64_t until_us)
 {
-    for (size_t i = 0; i < workload->member_count; i++)
-        if (has_served(&workload->members[i], revision, until_us))
-            return true;
-    return false;
+    return ANY(member, workload->members, workload->member_count, has_served(member, revision, until_us));
 }
 
 /* Without member states, only a failure or an early replacement shows that a release had not worked. */
@@ -76,8 +73,8 @@ static bool has_only_failed(const struct workload *workload, const char *revisio
 {
     if (any_pod_has_served(workload, revision, INT64_MAX))
         return false;
-    for (size_t i = 0; i < workload->member_count; i++)
-        for (const struct noted_state *state = workload->members[i].items; state; state = state_next(state))
+    EACH (member, workload->members, workload->member_count)
+        for (const struct noted_state *state = member->items; state; state = state_next(state))
             if (str_equal(state->revision, revision) && state_has_failure(state))
                 return true;
     return false;
@@ -111,9 +108,9 @@ void rollbacks_judge(struct incidents *incidents)
 {
     CLEANUP_FREE struct action **undos = xcalloc(incidents->action_count + 1, sizeof(struct action *));
     size_t count = 0;
-    for (size_t i = 0; i < incidents->action_count; i++)
-        if (incidents->actions[i].is_undo)
-            undos[count++] = &incidents->actions[i];
+    EACH_MUTABLE (action, incidents->actions, incidents->action_count)
+        if (action->is_undo)
+            undos[count++] = action;
     qsort(undos, count, sizeof(struct action *), by_start);
     for (size_t i = 0; i < count; i++) {
         struct action *undo = undos[i], *replaced = rollouts_previous(incidents, undo);

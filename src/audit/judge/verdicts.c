@@ -11,9 +11,8 @@
 /* A drain, a deletion, a lost node or a lost volume says nothing about a release. */
 static bool comes_from_outside(const struct sign *sign)
 {
-    return kubelet_reason_is_disruption(sign->reason) || str_equal(sign->reason, MEMBERS_VOLUME_LOST) ||
-           str_equal(sign->reason, MEMBERS_WORKLOAD_DELETED) ||
-           str_equal(sign->reason, HISTORY_REASON_DELETED);
+    return kubelet_reason_is_disruption(sign->reason) ||
+           IS_ONE_OF(sign->reason, MEMBERS_VOLUME_LOST, MEMBERS_WORKLOAD_DELETED, HISTORY_REASON_DELETED);
 }
 
 /* failures.c judges what the states of members show. That leaves the primaries, a pod without a node, and the
@@ -29,8 +28,8 @@ static bool is_beyond_states(const struct incidents *incidents, const struct sig
 /* Then the revision recovered by itself, and a later return to it is a rollback to something that worked. */
 static bool has_ended_without_release(const struct incident *incident)
 {
-    for (size_t i = 0; i < incident->action_count; i++)
-        if (incident->actions[i].is_release)
+    EACH (action, incident->actions, incident->action_count)
+        if (action->is_release)
             return false;
     return incident->has_end && !(incident->next && incident->next->is_release);
 }
@@ -98,32 +97,31 @@ static void add_row(struct incidents *incidents, const struct action *release, i
 
 void verdicts_judge(struct incidents *incidents, int64_t until_us)
 {
-    for (size_t i = 0; i < incidents->count; i++) {
-        take_incident(incidents, &incidents->items[i]);
-        if (incidents->items[i].workload)
-            take_later_signs(incidents, &incidents->items[i]);
+    EACH (incident, incidents->items, incidents->count) {
+        take_incident(incidents, incident);
+        if (incident->workload)
+            take_later_signs(incidents, incident);
     }
     const struct members *members = &incidents->members;
-    for (size_t i = 0; i < members->workload_count; i++)
-        rollouts_name_revisions(incidents, &members->workloads[i]);
+    EACH (workload, members->workloads, members->workload_count)
+        rollouts_name_revisions(incidents, workload);
     rollbacks_judge(incidents);
-    for (size_t i = 0; i < members->workload_count; i++)
-        failures_find(incidents, &members->workloads[i]);
-    for (size_t i = 0; i < incidents->action_count; i++) {
-        if (incidents->actions[i].is_release)
-            add_row(incidents, &incidents->actions[i], until_us);
-        if (incidents->actions[i].is_creation)
-            rollouts_describe_creation(incidents, &incidents->actions[i]);
-        if (incidents->actions[i].edit.id != 0)
-            releases_row(&incidents->releases, incidents->actions[i].edit)->is_first_half = true;
+    EACH (workload, members->workloads, members->workload_count)
+        failures_find(incidents, workload);
+    EACH (action, incidents->actions, incidents->action_count) {
+        if (action->is_release)
+            add_row(incidents, action, until_us);
+        if (action->is_creation)
+            rollouts_describe_creation(incidents, action);
+        if (action->edit.id != 0)
+            releases_row(&incidents->releases, action->edit)->is_first_half = true;
     }
 }
 
 bool verdicts_mark_partial(struct incidents *incidents, const struct audit_filter *window)
 {
     bool is_partial = false;
-    for (size_t i = 0; i < incidents->action_count; i++) {
-        const struct action *release = &incidents->actions[i];
+    EACH (release, incidents->actions, incidents->action_count) {
         int64_t until_us = release->time.until_us
                                ?: audit_known_until_us(incidents->audit, release->operation.journal
                                                                              ?: incidents->audit->journals);

@@ -43,9 +43,9 @@ static bool exceeds_batch(const struct audit *audit, size_t entries)
 bool batches_are_needed(const struct audit *audit)
 {
     int64_t entries = 0;
-    for (size_t i = 0; i < audit->count; i++)
-        if (audit_reads(audit, &audit->journals[i]))
-            entries += audit_entry_count(&audit->journals[i]);
+    EACH (journal, audit->journals, audit->count)
+        if (audit_reads(audit, journal))
+            entries += audit_entry_count(journal);
     return exceeds_batch(audit, (size_t)entries);
 }
 
@@ -186,8 +186,8 @@ bool batches_next(struct audit *audit, int result)
 {
     struct batches *batches = audit->batches;
     if (result < 0 || batches->end == BUCKET_END) {
-        for (size_t i = 0; i < audit->count; i++)
-            free(batches->spans[i].buckets);
+        EACH (span, batches->spans, audit->count)
+            free(span->buckets);
         free(STEAL(audit->batches));
         return false;
     }

@@ -14,8 +14,7 @@ cJSON *facts_of_hooks(const struct journal_entry *entry)
     CLEANUP_JSON cJSON *detail = may_have_hooks ? record_detail(entry) : NULL;
     const cJSON *stored = json_get(detail, HISTORY_HOOKS);
     cJSON *hooks = cJSON_IsArray(stored) ? json_copy(stored) : sentence_hooks(entry->reason);
-    cJSON *hook = NULL;
-    cJSON_ArrayForEach (hook, hooks)
+    JSON_EACH_MUTABLE (hook, hooks)
         if (str_equal(json_str(hook, HISTORY_RESULT), HISTORY_RESULT_FAILED) &&
             !json_get(hook, HISTORY_MESSAGE))
             json_add_str(hook, HISTORY_MESSAGE, text_or(entry->reason, ""));

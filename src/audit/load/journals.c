@@ -141,13 +141,12 @@ static void set_prefixes(struct audit *audit)
 {
     size_t digits = 4;
     for (size_t i = 0; i < audit->count; i++)
-        for (size_t j = 0; j < i; j++)
-            while (digits < 32 && strncmp(audit->journals[i].meta->journal_id,
-                                          audit->journals[j].meta->journal_id, digits) == 0)
+        EACH (journal, audit->journals, i)
+            while (digits < 32 &&
+                   strncmp(audit->journals[i].meta->journal_id, journal->meta->journal_id, digits) == 0)
                 digits++;
-    for (size_t i = 0; i < audit->count; i++)
-        snprintf(audit->journals[i].prefix, sizeof audit->journals[i].prefix, "%.*s", (int)digits,
-                 audit->journals[i].meta->journal_id);
+    EACH_MUTABLE (journal, audit->journals, audit->count)
+        snprintf(journal->prefix, sizeof journal->prefix, "%.*s", (int)digits, journal->meta->journal_id);
 }
 
 /* neosetctl calls itself USER@HOST. The name of a pod or a host has no @. */
@@ -232,10 +231,7 @@ static void find_recording(struct audit_journal *journal)
 
 bool audit_records_statefulsets(const struct audit *audit)
 {
-    for (size_t i = 0; i < audit->count; i++)
-        if (audit->journals[i].records_statefulsets)
-            return true;
-    return false;
+    return ANY(journal, audit->journals, audit->count, journal->records_statefulsets);
 }
 
 static int open_journal(const char *path, struct audit_journal *ret, struct error **err)
@@ -280,9 +276,9 @@ bool audit_next_cluster(struct audit *audit, int result)
 
 const char *audit_cluster_name(const struct audit *audit, int cluster)
 {
-    for (size_t i = 0; i < audit->count; i++)
-        if (audit->journals[i].cluster == MAX(cluster, 1) && cluster_of(&audit->journals[i]))
-            return cJSON_GetStringValue(cluster_of(&audit->journals[i])->child);
+    EACH (journal, audit->journals, audit->count)
+        if (journal->cluster == MAX(cluster, 1) && cluster_of(journal))
+            return cJSON_GetStringValue(cluster_of(journal)->child);
     return NULL;
 }
 
@@ -345,10 +341,10 @@ void audit_assume_live(struct audit *audit, const char *path)
 void journals_close(struct audit *audit)
 {
     audit->cluster = 0;
-    for (size_t i = 0; i < audit->count; i++) {
-        journal_reader_close(audit->journals[i].reader);
-        json_delete(STEAL(audit->journals[i].coverage));
-        free(STEAL(audit->journals[i].gap_notes.seqs));
+    EACH_MUTABLE (journal, audit->journals, audit->count) {
+        journal_reader_close(journal->reader);
+        json_delete(STEAL(journal->coverage));
+        free(STEAL(journal->gap_notes.seqs));
     }
     audit->count = 0;
 }
@@ -392,8 +388,7 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
     if (r < 0)
         return r;
     struct audit_journal *found = NULL;
-    for (size_t i = 0; i < audit->count; i++) {
-        struct audit_journal *journal = &audit->journals[i];
+    EACH_MUTABLE (journal, audit->journals, audit->count) {
         if (has_prefix ? prefix == 0 || strncmp(journal->meta->journal_id, rest, prefix) != 0
                        : journal->is_implicit)
             continue;

@@ -67,9 +67,9 @@ static int64_t first_us_of(const cJSON *cause)
  * the first message. */
 static const char *keep_causes(struct member_notes *members, const cJSON *object)
 {
-    const cJSON *causes = json_get(object, MEMBER_CAUSES), *cause = NULL;
+    const cJSON *causes = json_get(object, MEMBER_CAUSES);
     int64_t first_us = INT64_MAX, changed_us = 0;
-    cJSON_ArrayForEach (cause, causes) {
+    JSON_EACH (cause, causes) {
         first_us = MIN(first_us, first_us_of(cause));
         changed_us = MAX(changed_us, first_us_of(cause));
     }
@@ -77,7 +77,7 @@ static const char *keep_causes(struct member_notes *members, const cJSON *object
     const char *later = "; later: ";
     for (int is_later = 0; is_later <= 1; is_later++) {
         const char *separator = is_later ? later : "";
-        cJSON_ArrayForEach (cause, causes) {
+        JSON_EACH (cause, causes) {
             if ((first_us_of(cause) > first_us) != is_later)
                 continue;
             /* Its count is that of its last message. */
@@ -158,8 +158,8 @@ static void add_warnings(struct member_notes *members, const cJSON *detail, cons
 
 static void add_events(struct member_notes *members, const cJSON *detail, const struct noted_state *about)
 {
-    const cJSON *items = json_get(detail, MEMBER_EVENTS), *item = NULL;
-    cJSON_ArrayForEach (item, items)
+    const cJSON *items = json_get(detail, MEMBER_EVENTS);
+    JSON_EACH (item, items)
         APPEND(members->events, members->event_count,
                (struct member_event){
                    about->namespace, about->owner, about->pod, .reason = keep(members, item, HISTORY_REASON),
@@ -210,9 +210,9 @@ void member_notes_add(struct member_notes *members, const struct audit_journal *
 
 void member_notes_done(struct member_notes *members)
 {
-    for (size_t i = 0; i < members->state_count; i++) {
-        free(members->states[i].containers);
-        free(members->states[i].volumes);
+    EACH (state, members->states, members->state_count) {
+        free(state->containers);
+        free(state->volumes);
     }
     free(members->states);
     free(members->warnings);

@@ -59,8 +59,8 @@ void note_cache_free(struct note_cache *cache)
 static struct note_cache *cache_of(struct audit *audit)
 {
     int64_t entries = 0;
-    for (size_t i = 0; i < audit->count; i++)
-        entries += audit->journals[i].meta->head_seq;
+    EACH (journal, audit->journals, audit->count)
+        entries += journal->meta->head_seq;
     if (!audit->notes || audit->notes->entries != entries) {
         note_cache_free(audit->notes);
         audit->notes = xcalloc(1, sizeof *audit->notes);
@@ -144,10 +144,8 @@ int note_cache_find(struct audit *audit, const struct interval *interval, int64_
 int64_t note_cache_first_standby(const struct note_cache *cache, const struct interval *interval)
 {
     int64_t first = INT64_MAX;
-    for (size_t i = 0; i < cache->handover_count; i++) {
-        const struct handover *handover = &cache->handovers[i];
+    EACH (handover, cache->handovers, cache->handover_count)
         if (handover->run.journal == interval->observer.journal && handover->at_us > interval->up_us)
             first = MIN(first, handover->run.id);
-    }
     return first;
 }

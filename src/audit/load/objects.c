@@ -73,8 +73,8 @@ struct audit_filter audit_filter_at(const struct audit_filter *filter, size_t in
 
 bool audit_filter_names(const struct audit_filter *filter, const char *kind, const char *name)
 {
-    for (size_t i = 0; i < filter->object_count; i++)
-        if (journal_object_matches(filter->objects[i].kind, kind) && str_equal(filter->objects[i].name, name))
+    EACH (object, filter->objects, filter->object_count)
+        if (journal_object_matches(object->kind, kind) && str_equal(object->name, name))
             return true;
     return filter->object && journal_object_matches(filter->object, kind) && str_equal(filter->name, name);
 }

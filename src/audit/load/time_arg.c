@@ -36,7 +36,7 @@ static const char *zone_of(const char *text)
 
 bool when_lacks_zone(const char *text)
 {
-    bool is_day = str_equal(text, "today") || str_equal(text, "yesterday");
+    bool is_day = IS_ONE_OF(text, "today", "yesterday");
     return is_day || ((when_is_time_of_day(text) || strchr(text + 1, '-')) && !*zone_of(text));
 }
 
@@ -80,7 +80,7 @@ static bool parse_calendar(const char *text, int64_t now_us, int64_t *ret_at_us)
 int when_parse(const char *text, int64_t now_us, int64_t *ret_at_us, struct error **err)
 {
     int64_t ago_us = 0;
-    if (str_equal(text, "today") || str_equal(text, "yesterday"))
+    if (IS_ONE_OF(text, "today", "yesterday"))
         *ret_at_us = midnight(now_us) - (text[0] == 'y' ? DAY_US : 0);
     else if (str_equal(text, "now") || duration_parse(text + (text[0] == '-'), &ago_us, NULL) == 0)
         *ret_at_us = now_us - ago_us;

@@ -54,8 +54,8 @@ void events_tell(struct events *events, struct event event, const char *details,
 
 void events_done(struct events *events)
 {
-    for (size_t i = 0; i < events->count; i++)
-        free(events->items[i].message);
+    EACH (event, events->items, events->count)
+        free(event->message);
     free(events->items);
     *events = (struct events){0};
 }

@@ -159,8 +159,7 @@ static void add_waiting_containers(struct events *events, const struct noted_sta
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
     const char *started = NULL;
     int waiting = 0, waited = 0;
-    for (size_t i = 0; i < state->container_count; i++) {
-        const struct member_container *container = &state->containers[i];
+    EACH (container, state->containers, state->container_count) {
         bool has_waited = cannot_start(state_find_container(old, container->name));
         waited += has_waited;
         if (cannot_start(container))
@@ -180,8 +179,7 @@ static void add_volumes(struct events *events, const struct noted_state *state)
 {
     struct event event = event_of(state, EVENT_PVC_TERMINATING, EVENT_WARNING);
     event.kind = "PersistentVolumeClaim";
-    for (size_t i = 0; i < state->previous->volume_count; i++) {
-        const struct member_volume *old = &state->previous->volumes[i];
+    EACH (old, state->previous->volumes, state->previous->volume_count) {
         const struct member_volume *now = state_find_volume(state, old->claim);
         event.name = old->claim;
         /* A PVC also leaves the notes with its claim template. */
@@ -190,8 +188,7 @@ static void add_volumes(struct events *events, const struct noted_state *state)
         else if (!old->is_terminating && !now && !state->uid)
             events_tell(events, event, NULL, "was gone");
     }
-    for (size_t i = 0; i < state->volume_count; i++) {
-        const struct member_volume *volume = &state->volumes[i];
+    EACH (volume, state->volumes, state->volume_count) {
         event.type = volume->replaces ? EVENT_PVC_BOUND : EVENT_PVC_EXPANDED;
         event.name = volume->claim;
         event_set_problem(&event, volume->is_lost ? EVENT_ERROR : EVENT_INFO,
@@ -224,8 +221,8 @@ static void add_member(struct events *events, const struct members *members, con
         placed.image = state_image(state);
         if (is_new && state->node && !(old && old->node && str_equal(old->uid, state->uid)))
             events_tell(events, placed, NULL, "was placed on %s with", state->node);
-        for (size_t i = 0; i < state->container_count; i++)
-            add_container(events, state, &state->containers[i]);
+        EACH (container, state->containers, state->container_count)
+            add_container(events, state, container);
         add_waiting_containers(events, state);
         if (state->causes && !(old && str_equal(old->causes, state->causes)) &&
             !members_find_warning(members, state->uid, "Evicted")) {
@@ -275,13 +272,12 @@ static void add_workload_down(struct events *events, const struct workload *work
 
 void events_add_members(struct events *events, const struct members *members)
 {
-    for (size_t i = 0; i < members->workload_count; i++) {
-        const struct workload *workload = &members->workloads[i];
-        for (size_t k = 0; k < workload->member_count; k++)
-            add_member(events, members, workload, workload->members[k].items);
-        for (size_t k = 0; k < workload->down_count; k++)
-            add_workload_down(events, workload, &workload->downs[k]);
+    EACH (workload, members->workloads, members->workload_count) {
+        EACH (member, workload->members, workload->member_count)
+            add_member(events, members, workload, member->items);
+        EACH (down, workload->downs, workload->down_count)
+            add_workload_down(events, workload, down);
     }
-    for (size_t i = 0; i < members->noted.warning_count; i++)
-        events_add_warning(events, members, &members->noted.warnings[i]);
+    EACH (warning, members->noted.warnings, members->noted.warning_count)
+        events_add_warning(events, members, warning);
 }

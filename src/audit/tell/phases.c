@@ -59,7 +59,7 @@ static void add_warning(cJSON *facts, const struct member_warning *warning, int6
                         int64_t until_us)
 {
     /* The kubelet announces these before the container stops. */
-    bool is_announced = str_equal(warning->reason, "Killing") || str_equal(warning->reason, "Evicted");
+    bool is_announced = IS_ONE_OF(warning->reason, "Killing", "Evicted");
     if (warning->first_us > until_us || warning->last_us < since_us - (is_announced ? STOP_US : SLACK_US))
         return;
     if (str_equal(warning->reason, "Failed") && !warning->phrase && !warning->missing) /* says nothing */
@@ -144,8 +144,7 @@ static void add_absence(cJSON *facts, const struct incidents *incidents, const s
 {
     if (phase->until_us - phase->since_us < LONG_PHASE_US)
         return;
-    for (size_t i = 0; i < incidents->notes.trouble_count; i++) {
-        const struct noted_trouble *trouble = &incidents->notes.troubles[i];
+    EACH (trouble, incidents->notes.troubles, incidents->notes.trouble_count) {
         if (!trouble->refusal || trouble->at_us < phase->since_us - SLACK_US ||
             trouble->at_us > phase->until_us)
             continue;
@@ -204,9 +203,9 @@ static void count_exits(cJSON *counts, const struct down_part *part)
 {
     for (const struct noted_state *state = part->first;
          state && state != part->next && state->since_us <= part->until_us; state = state_next(state))
-        for (size_t i = 0; i < state->container_count; i++) {
-            int count = exits_in(part, state, &state->containers[i]);
-            CLEANUP_FREE char *text = count > 0 ? exit_text(&state->containers[i]) : NULL;
+        EACH (container, state->containers, state->container_count) {
+            int count = exits_in(part, state, container);
+            CLEANUP_FREE char *text = count > 0 ? exit_text(container) : NULL;
             if (text)
                 json_set_item(counts, text, json_new_int64(json_int64_or(counts, text, 0) + count));
         }
@@ -215,8 +214,8 @@ static void count_exits(cJSON *counts, const struct down_part *part)
 void down_parts_add_exits(cJSON *facts, const struct down_part *parts, size_t count)
 {
     CLEANUP_JSON cJSON *counts = json_new_object();
-    for (size_t i = 0; i < count; i++)
-        count_exits(counts, &parts[i]);
+    EACH (part, parts, count)
+        count_exits(counts, part);
     for (const cJSON *each = counts->child; each; each = each->next) {
         long long times = json_int64_or(counts, each->string, 0);
         if (times > 1)
@@ -305,8 +304,8 @@ static char *loss_text(const struct member_down *down)
 static char *found_text(const struct noted_state *state)
 {
     bool has_earlier_exits = false;
-    for (size_t i = 0; i < state->container_count; i++)
-        has_earlier_exits |= state->containers[i].exits > 1;
+    EACH (container, state->containers, state->container_count)
+        has_earlier_exits |= container->exits > 1;
     return xasprintf("already down when first seen%s", has_earlier_exits ? ", and had restarted before" : "");
 }
 

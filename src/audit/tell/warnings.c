@@ -5,8 +5,7 @@
 
 static bool is_of_volume(const struct member_warning *warning)
 {
-    return str_equal(warning->reason, "FailedAttachVolume") || str_equal(warning->reason, "FailedMount") ||
-           str_equal(warning->reason, "FailedMapVolume");
+    return IS_ONE_OF(warning->reason, "FailedAttachVolume", "FailedMount", "FailedMapVolume");
 }
 
 /* The kubelet also uses the reason Evicted when it does not admit a pod. Only then does its message name a
@@ -14,8 +13,7 @@ static bool is_of_volume(const struct member_warning *warning)
  */
 static bool is_refusal(const struct member_warning *warning)
 {
-    return str_equal(warning->phrase, "DiskPressure") || str_equal(warning->phrase, "MemoryPressure") ||
-           str_equal(warning->phrase, "PIDPressure");
+    return IS_ONE_OF(warning->phrase, "DiskPressure", "MemoryPressure", "PIDPressure");
 }
 
 static const char *eviction_verb(const struct member_warning *warning)

@@ -65,7 +65,7 @@ static enum journal_kind kind_of_verdict(enum step_verdict verdict)
 static bool settled_by_person(const struct flight *flight, const cJSON *object, enum step_verdict *ret,
                               char **ret_reason)
 {
-    const char *text = json_path_str(object, "metadata", "annotations", STEP_SETTLE_ANNOTATION, NULL);
+    const char *text = json_str(object, "metadata", "annotations", STEP_SETTLE_ANNOTATION);
     size_t length = strlen(flight->key);
     if (!text || strncmp(text, flight->key, length) != 0 || text[length] != '=')
         return false;
@@ -135,7 +135,7 @@ static bool is_unmoved(const struct flight *flight, const cJSON *object)
 {
     if (!object)
         return flight->uid == NULL;
-    return str_equal(json_path_str(object, "metadata", "resourceVersion", NULL), flight->version);
+    return str_equal(json_str(object, "metadata", "resourceVersion"), flight->version);
 }
 
 /* For an open step. If a GET that began after the horizon of the unanswered attempts finds the object

@@ -55,9 +55,9 @@ static void answered(void *context, const struct journal_look *looks, size_t cou
 {
     struct gateway *gateway = context;
     gateway->late.asking = false;
-    for (size_t i = 0; i < count; i++)
-        if (looks[i].fate == JOURNAL_FATE_CLOSED)
-            append_late(gateway, looks[i].step, looks[i].operation);
+    EACH (look, looks, count)
+        if (look->fate == JOURNAL_FATE_CLOSED)
+            append_late(gateway, look->step, look->operation);
     ask(gateway);
 }
 

@@ -222,8 +222,7 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
     CLEANUP_JSON cJSON *detail = json_new_object();
     json_add_str(detail, JOURNAL_DETAIL_FROM, request->come_from ? request->come_from : "");
     json_add_str(detail, JOURNAL_DETAIL_TO, request->go_to ? request->go_to : "");
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, request->operation_detail)
+    JSON_EACH (member, request->operation_detail)
         if (!json_get(detail, member->string))
             json_add_item(detail, member->string, json_copy(member));
     if (gateway->options.cluster)

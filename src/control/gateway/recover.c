@@ -221,9 +221,9 @@ static void take_over_all(struct gateway *gateway, const struct open_list *list)
 {
     /* A block refers to the step that it blocks, so blocks are recovered last. */
     for (int blocks = 0; blocks <= 1; blocks++)
-        for (size_t i = 0; i < list->count; i++)
-            if ((step_kind_of_text(list->items[i].action) == STEP_BLOCK) == (blocks == 1))
-                take_over(gateway, &list->items[i]);
+        EACH (item, list->items, list->count)
+            if ((step_kind_of_text(item->action) == STEP_BLOCK) == (blocks == 1))
+                take_over(gateway, item);
 }
 
 static void tell_recovered(void *context)
@@ -270,12 +270,12 @@ void gateway_recover(struct gateway *gateway, bool went_back, env_callback *done
     struct open_list list = {.gateway = gateway};
     journal_open_steps_each(gateway->options.journal, collect, &list);
     if (went_back)
-        for (size_t i = 0; i < list.count; i++)
-            close_overtaken(gateway, &list.items[i]);
+        EACH (item, list.items, list.count)
+            close_overtaken(gateway, item);
     else
         take_over_all(gateway, &list);
-    for (size_t i = 0; i < list.count; i++)
-        open_copy_done(&list.items[i]);
+    EACH_MUTABLE (item, list.items, list.count)
+        open_copy_done(item);
     free(list.items);
     gateway->recover_timer = env_timer_start(gateway->options.env, 0, start_reading, gateway);
 }

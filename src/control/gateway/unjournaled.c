@@ -90,22 +90,17 @@ bool unjournaled_has_deciding_field(enum kube_resource resource, const cJSON *st
 {
     if (resource == KUBE_POD)
         return true; /* its status holds the readiness gate */
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, status)
-        if (status_field_decides(resource, member->string))
-            return true;
-    return false;
+    return JSON_ANY(member, status, status_field_decides(resource, member->string));
 }
 
 /* metadata may hold only the resourceVersion precondition. */
 static bool has_only_status(const cJSON *body)
 {
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, body) {
+    JSON_EACH (member, body) {
         if (strcmp(member->string, "status") != 0 && strcmp(member->string, "metadata") != 0)
             return false;
     }
-    cJSON_ArrayForEach (member, json_get(body, "metadata")) {
+    JSON_EACH (member, json_get(body, "metadata")) {
         if (strcmp(member->string, "resourceVersion") != 0)
             return false;
     }

@@ -125,8 +125,7 @@ void crashes_load(struct manager *manager)
     if (env_read_file(manager->services.env, path, &text, NULL) != -ERROR_NOT_FOUND &&
         json_parse(buf_text(&text), text.length, &entries, NULL) < 0)
         manager_report(manager, REPORT_WARNING, NULL, "%s cannot be read, so no object is skipped", path);
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries)
+    JSON_EACH (entry, entries)
         restore(manager, entry, blame != NULL);
     struct suspect *suspect = blame ? find_or_add(manager, blame) : NULL;
     if (suspect) {

@@ -87,14 +87,9 @@ struct wait_list {
     size_t count;
 };
 
-static void collect_wait(void *context, int64_t wait, const char *action, const char *object,
-                         const char *namespace, const char *name)
+static void collect_wait(void *context, int64_t wait, const char *, const char *, const char *, const char *)
 {
     struct wait_list *list = context;
-    (void)action;
-    (void)object;
-    (void)namespace;
-    (void)name;
     APPEND(list->items, list->count, wait);
 }
 

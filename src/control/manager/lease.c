@@ -155,13 +155,13 @@ static void take_handover_annotations(struct lease *lease, const cJSON *object)
 
 static void take_object(struct lease *lease, const cJSON *object)
 {
-    const char *version = json_path_str(object, "metadata", "resourceVersion", NULL);
+    const char *version = json_str(object, "metadata", "resourceVersion");
     const cJSON *spec = json_get(object, "spec");
     if (!str_equal(version, lease->version))
         lease->seen_boot_us = now_us(lease);
     int64_t earlier_term = lease->transitions, earlier_renewal_us = lease->renew_time_us;
     str_replace(&lease->version, version);
-    str_replace(&lease->uid, json_path_str(object, "metadata", "uid", NULL));
+    str_replace(&lease->uid, json_str(object, "metadata", "uid"));
     const char *holder = json_str(spec, "holderIdentity");
     str_replace(&lease->holder, holder ? holder : "");
     str_replace(&lease->head, json_path_str(object, "metadata", "annotations", head_annotation(lease), NULL));

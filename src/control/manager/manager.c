@@ -13,10 +13,7 @@
 void manager_report(const struct manager *manager, enum report_level level, const char *object,
                     const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *sentence = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *sentence = FORMAT_ARGUMENTS(format);
     manager->options.report(manager->options.context, level, object, sentence);
 }
 

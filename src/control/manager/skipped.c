@@ -120,8 +120,7 @@ static void announce(struct suspect *suspect)
     suspect->announce_boot_us = env_boot_us(suspect->manager->services.env) + SKIPPED_REPEAT_US;
     announce_on(suspect, (struct event_subject){suspect->resource, suspect->namespace, suspect->name,
                                                 kube_object_uid(suspect->object)});
-    const cJSON *uid = NULL;
-    cJSON_ArrayForEach (uid, suspect->dependents)
+    JSON_EACH (uid, suspect->dependents)
         announce_on(suspect,
                     (struct event_subject){KUBE_NEOSET, suspect->namespace, uid->string, uid->valuestring});
 }
@@ -176,14 +175,14 @@ static bool is_quiet(void *context)
 static char *fingerprint_of(const cJSON *object)
 {
     static const char *const fields[] = {"deletionTimestamp", "generation", "uid"};
-    const cJSON *metadata = json_get(object, "metadata"), *annotation = NULL;
+    const cJSON *metadata = json_get(object, "metadata");
     CLEANUP_JSON cJSON *parts = json_new_array();
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
         if (json_get(metadata, fields[i]))
             json_append_item(parts, json_copy(json_get(metadata, fields[i])));
     if (!kube_object_generation(object) && json_get(object, "spec"))
         json_append_item(parts, json_copy(json_get(object, "spec")));
-    cJSON_ArrayForEach (annotation, json_get(metadata, "annotations")) {
+    JSON_EACH (annotation, json_get(metadata, "annotations")) {
         if (str_equal(annotation->string, STEP_ANNOTATION))
             continue;
         json_append_str(parts, annotation->string ?: "");

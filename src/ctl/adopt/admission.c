@@ -25,17 +25,14 @@ static void warn(const struct preview *preview, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 static void warn(const struct preview *preview, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *warning = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *warning = FORMAT_ARGUMENTS(format);
     warnings_print(&preview->adoption->wanted->server->warnings, warning);
 }
 
 /* The caller frees it. */
 static cJSON *make_pod(const struct preview *preview, const cJSON *template, const char *name)
 {
-    const char *revision = json_path_str(preview->sight->set, "status", "updateRevision", NULL);
+    const char *revision = json_str(preview->sight->set, "status", "updateRevision");
     CLEANUP_FREE char *text = template ? json_print(template) : xstrdup(preview->set->template_text);
     return body_pod(preview->set, text, revision ? revision : preview->set->name, preview->set->spec.start,
                     name);
@@ -43,7 +40,7 @@ static cJSON *make_pod(const struct preview *preview, const cJSON *template, con
 
 static const cJSON *live_template(const struct preview *preview)
 {
-    return json_path(preview->sight->set, "spec", "template", NULL);
+    return json_get(preview->sight->set, "spec", "template");
 }
 
 /* --- pods and hooks ------------------------------------------------------------------------------------- */
@@ -108,13 +105,12 @@ static cJSON *declared_template(const cJSON *statefulset)
 {
     const char *annotation = kube_object_annotation(statefulset, MIGRATION_LAST_APPLIED);
     CLEANUP_JSON cJSON *applied = body_parse(annotation), *fields = json_new_object();
-    if (json_path(applied, "spec", "template", "spec", NULL))
-        return json_copy(json_path(applied, "spec", "template", NULL));
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL))
-        kube_fields_add(fields, json_path(entry, "fieldsV1", "f:spec", "f:template", NULL));
-    return json_path(fields, "f:spec", "f:containers", NULL)
-               ? kube_fields_extract(json_path(statefulset, "spec", "template", NULL), fields)
+    if (json_get(applied, "spec", "template", "spec"))
+        return json_copy(json_get(applied, "spec", "template"));
+    JSON_EACH (entry, json_get(statefulset, "metadata", "managedFields"))
+        kube_fields_add(fields, json_get(entry, "fieldsV1", "f:spec", "f:template"));
+    return json_get(fields, "f:spec", "f:containers")
+               ? kube_fields_extract(json_get(statefulset, "spec", "template"), fields)
                : NULL;
 }
 

@@ -19,7 +19,7 @@ enum { PROTECTIONS_MAX = 10 };
 
 static const cJSON *templates_of(const struct sight *sight)
 {
-    return json_path(sight->set, "spec", "volumeClaimTemplates", NULL);
+    return json_get(sight->set, "spec", "volumeClaimTemplates");
 }
 
 static int list_claims(const struct adoption *adoption, const struct sight *sight, cJSON **ret,
@@ -45,9 +45,9 @@ static bool is_of_template(const struct sight *sight, const cJSON *template, con
                                    length == strlen(prefix) && str_starts_with(name, prefix);
     if (!is_named_after_template)
         return false;
-    CLEANUP_JSON cJSON *selector = json_copy(json_path(sight->set, "spec", "selector", NULL));
+    CLEANUP_JSON cJSON *selector = json_copy(json_get(sight->set, "spec", "selector"));
     json_remove(selector, "matchExpressions");
-    return selector_matches(selector, json_path(claim, "metadata", "labels", NULL)) ||
+    return selector_matches(selector, json_get(claim, "metadata", "labels")) ||
            kube_object_find(sight->pods, name + strlen(volume) + 1);
 }
 
@@ -75,9 +75,8 @@ static int protect_all(struct adoption *adoption, const struct sight *sight, boo
 {
     CLEANUP_JSON cJSON *claims = NULL;
     int r = list_claims(adoption, sight, &claims, err);
-    const cJSON *template = NULL, *claim = NULL;
-    cJSON_ArrayForEach (template, templates_of(sight)) {
-        cJSON_ArrayForEach (claim, claims) {
+    JSON_EACH (template, templates_of(sight)) {
+        JSON_EACH (claim, claims) {
             cJSON *missing =
                 r == 0 && is_of_template(sight, template, claim) ? claim_protection_missing(claim) : NULL;
             if (missing)
@@ -155,8 +154,7 @@ int adoption_end_retention(struct adoption *adoption, const struct sight *sight,
     /* A user who may not list PVCs can still adopt. */
     CLEANUP_JSON cJSON *claims = NULL;
     (void)list_claims(adoption, sight, &claims, NULL);
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, claims) {
+    JSON_EACH (claim, claims) {
         if (!retention_holds(claim, adoption->wanted->name))
             continue;
         int r = end_retention(adoption, sight, claim, ret_again, err);
@@ -234,14 +232,13 @@ void adoption_add_irreversible(const struct adoption *adoption, const struct sig
     if (cJSON_GetArraySize(claims) > 0)
         (void)ctl_list(adoption->wanted->server, KUBE_CLASS, NULL, NULL, "StorageClasses", &classes, NULL);
     size_t before = rows->count;
-    const cJSON *template = NULL, *claim = NULL;
-    cJSON_ArrayForEach (template, templates_of(sight)) {
+    JSON_EACH (template, templates_of(sight)) {
         const char *size_text = growth_request(template);
         if (unlisted && size_text && kube_object_name(template))
             add(rows, xasprintf("any PVC %s-%s-N that is smaller than %s will be expanded (not checked: %s)",
                                 kube_object_name(template), adoption->wanted->name, size_text,
                                 error_text(unlisted)));
-        cJSON_ArrayForEach (claim, claims)
+        JSON_EACH (claim, claims)
             if (is_of_template(sight, template, claim))
                 add_expansion(adoption, sight, claim, classes, rows);
     }

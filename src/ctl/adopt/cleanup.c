@@ -72,15 +72,14 @@ int cleanup_delete_helper_pod(struct adoption *adoption, bool *ret_any, struct e
     } kinds[] = {{NEOSET_HOOK_LABEL, NEOSET_HOOK_INFIX}, {NEOSET_PREFETCH_LABEL, NEOSET_PREFETCH_INFIX}};
     struct ctl_server *server = adoption->wanted->server;
     *ret_any = false;
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-        CLEANUP_FREE char *selector = xasprintf("%s=%s", kinds[i].label, adoption->wanted->name);
-        CLEANUP_FREE char *prefix = xasprintf("%s%s", adoption->wanted->name, kinds[i].infix);
+    EACH (kind, kinds, ARRAY_SIZE(kinds)) {
+        CLEANUP_FREE char *selector = xasprintf("%s=%s", kind->label, adoption->wanted->name);
+        CLEANUP_FREE char *prefix = xasprintf("%s%s", adoption->wanted->name, kind->infix);
         CLEANUP_JSON cJSON *pods = NULL;
         int r = ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, err);
         if (r < 0)
             return r;
-        const cJSON *pod = NULL;
-        cJSON_ArrayForEach (pod, pods) {
+        JSON_EACH (pod, pods) {
             const char *name = kube_object_name(pod);
             if (kube_object_is_deleting(pod) || kube_object_controller(pod) || !str_starts_with(name, prefix))
                 continue;

@@ -16,7 +16,7 @@ static bool runs_other_template(const struct sight *sight, const cJSON *pod)
     const char *label = kube_object_label(pod, NEOSET_REVISION_LABEL);
     const cJSON *revision = sight_revision(sight, label);
     return pod_is_live_member(manifest, pod) && revision &&
-           !str_equal(label, json_path_str(manifest, "status", "updateRevision", NULL)) &&
+           !str_equal(label, json_str(manifest, "status", "updateRevision")) &&
            !migration_means(revision, manifest);
 }
 
@@ -39,8 +39,7 @@ int handover_check_backup(const struct adoption *adoption, const struct sight *s
     /* If both sets and all pods are gone, the user may have deleted the workload on purpose, and it must not
      * be started again. That cannot be the case if this run deleted the set itself, or if it had no pods at
      * the backup. */
-    bool had_pods =
-        !str_equal(json_path_str(backup_manifest(sight->kept), "status", "updateRevision", NULL), "");
+    bool had_pods = !str_equal(json_str(backup_manifest(sight->kept), "status", "updateRevision"), "");
     if (!adoption->seen && had_pods && pods_are_gone(set, sight->pods))
         return error_set(err, ERROR_REFUSED,
                          "neither set nor any pod of %s exists, so it may have been deleted on purpose. To "
@@ -49,8 +48,7 @@ int handover_check_backup(const struct adoption *adoption, const struct sight *s
                          "--dry-run -o yaml` prints the backup, which may be outdated. "
                          "To leave it deleted, run `kubectl delete controllerrevision %s -n %s`",
                          name, name, namespace, kube_object_name(sight->kept), namespace);
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    JSON_EACH (pod, sight->pods) {
         const char *problem = runs_other_template(sight, pod) ? "does not run the template"
                               : was_added(sight, set, pod)    ? "is not among the replicas"
                                                               : NULL;
@@ -68,8 +66,7 @@ int handover_check_backup(const struct adoption *adoption, const struct sight *s
 static int drop_left_overs(struct adoption *adoption, const struct sight *sight, bool *ret_any,
                            struct error **err)
 {
-    const cJSON *revision = NULL;
-    cJSON_ArrayForEach (revision, sight->revisions) {
+    JSON_EACH (revision, sight->revisions) {
         const char *name = kube_object_name(revision);
         if (!migration_is_left_over(revision, adoption->wanted->name))
             continue;
@@ -126,8 +123,7 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
 static int adopt_terminating(struct adoption *adoption, const struct sight *sight, bool *ret_any,
                              struct error **err)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    JSON_EACH (pod, sight->pods) {
         if (!kube_object_is_deleting(pod) || !pod_is_member(sight->set, pod) || kube_object_controller(pod))
             continue;
         *ret_any = true;
@@ -149,8 +145,7 @@ static int adopt_terminating(struct adoption *adoption, const struct sight *sigh
 static int relabel(struct adoption *adoption, const struct sight *sight, const char *revision, bool *ret_any,
                    struct error **err)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    JSON_EACH (pod, sight->pods) {
         const char *name = kube_object_name(pod);
         if (kube_object_is_deleting(pod) || !kube_object_is_controlled_by(pod, kube_object_uid(sight->set)) ||
             str_equal(kube_object_label(pod, NEOSET_REVISION_LABEL), revision) ||
@@ -182,9 +177,9 @@ static int set_strategy(struct adoption *adoption, const struct sight *sight, st
     request->body = json_new_object();
     json_add_item(json_add_object(json_add_object(request->body, "metadata"), "annotations"),
                   MIGRATION_RETURNING, cJSON_CreateNull());
-    if (str_equal(json_path_str(sight->set, "spec", "updateStrategy", "type", NULL), "OnDelete")) {
+    if (str_equal(json_str(sight->set, "spec", "updateStrategy", "type"), "OnDelete")) {
         CLEANUP_JSON cJSON *wanted = backup_recreation(sight->kept);
-        const cJSON *strategy = json_path(wanted, "spec", "updateStrategy", NULL);
+        const cJSON *strategy = json_get(wanted, "spec", "updateStrategy");
         cJSON *spec = json_add_object(request->body, "spec");
         json_add_item(spec, "updateStrategy", strategy ? json_copy(strategy) : cJSON_CreateNull());
     }
@@ -202,8 +197,7 @@ static enum turn_end wait_for_controller(struct adoption *adoption, const char *
 static char *not_handed_over(const struct sight *sight, const char *revision)
 {
     int64_t labelled = 0;
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    JSON_EACH (pod, sight->pods) {
         bool is_owned = kube_object_is_controlled_by(pod, kube_object_uid(sight->set));
         bool has_label = !revision || str_equal(kube_object_label(pod, NEOSET_REVISION_LABEL), revision);
         if (pod_is_live_member(sight->set, pod) && !(is_owned && has_label))
@@ -249,10 +243,9 @@ static int give_pods(struct adoption *adoption, const struct sight *sight, enum 
 
 static bool has_own_fields(const cJSON *set)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
+    JSON_EACH (entry, json_get(set, "metadata", "managedFields"))
         if (str_equal(json_str(entry, "manager"), "neosetctl") &&
-            str_equal(json_str(entry, "operation"), "Update") && json_path(entry, "fieldsV1", "f:spec", NULL))
+            str_equal(json_str(entry, "operation"), "Update") && json_get(entry, "fieldsV1", "f:spec"))
             return true;
     return false;
 }
@@ -266,7 +259,7 @@ static int restore_managers(struct adoption *adoption, const struct sight *sight
                       xasprintf("StatefulSet %s: field managers restored", name));
     request->body = json_new_object();
     json_add_item(json_add_object(request->body, "metadata"), "managedFields",
-                  json_copy(json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL)));
+                  json_copy(json_get(backup_manifest(sight->kept), "metadata", "managedFields")));
     bool again = false;
     return adoption_send(adoption, request, &again, err);
 }
@@ -282,7 +275,7 @@ int handover_finish(struct adoption *adoption, const struct sight *sight, enum t
         return r;
     if (kube_object_annotation(sight->set, MIGRATION_RETURNING))
         return give_pods(adoption, sight, ret, err);
-    const cJSON *managers = json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL);
+    const cJSON *managers = json_get(backup_manifest(sight->kept), "metadata", "managedFields");
     if (managers && managers->child && has_own_fields(sight->set))
         return restore_managers(adoption, sight, err);
     CLEANUP_FREE char *phrase = not_handed_over(sight, NULL);

@@ -14,8 +14,7 @@
  * begin with `prefix`, and one without members stands for its whole value. The caller frees the path. */
 static char *find_common(const cJSON *changes, const cJSON *sent, const char *prefix)
 {
-    const cJSON *change = NULL;
-    cJSON_ArrayForEach (change, changes) {
+    JSON_EACH (change, changes) {
         CLEANUP_FREE char *key = xasprintf("%s%s", prefix, change->string);
         const cJSON *field = json_get(sent, key);
         if (!field)

@@ -9,12 +9,12 @@
 
 static cJSON *templates_of(const cJSON *set)
 {
-    return json_path(set, "spec", "volumeClaimTemplates", NULL);
+    return json_get(set, "spec", "volumeClaimTemplates");
 }
 
 static void set_size(cJSON *template, const char *size)
 {
-    json_set_str(json_path(template, "spec", "resources", "requests", NULL), "storage", size);
+    json_set_str(json_get(template, "spec", "resources", "requests"), "storage", size);
 }
 
 static void annotate(cJSON *set, const char *key, const char *value)
@@ -31,8 +31,7 @@ void migration_sizes_take_deployed(cJSON *statefulset)
         sizes_read(statefulset, &declared, NULL) < 0)
         return;
     const char *earlier = kube_object_annotation(statefulset, SIZES_EARLIER_ANNOTATION);
-    cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(statefulset)) {
+    JSON_EACH_MUTABLE (template, templates_of(statefulset)) {
         const char *name = kube_object_name(template);
         const char *size = name ? recreate_size(kube_object_find(templates_of(declared), name)) : NULL;
         if (volume_request(template) && earlier_sizes_include(earlier, name, size))
@@ -72,10 +71,10 @@ void migration_sizes_return(const cJSON *neoset, cJSON *statefulset)
                                  ?: kube_object_annotation(statefulset, SIZES_ANNOTATION));
     CLEANUP_JSON cJSON *converted =
         earlier_sizes_latest(kube_object_annotation(neoset, MIGRATION_CONVERTED_SIZES));
-    cJSON *annotations = json_path(statefulset, "metadata", "annotations", NULL), *template = NULL;
+    cJSON *annotations = json_get(statefulset, "metadata", "annotations");
     json_remove(annotations, SIZES_ANNOTATION);
     json_remove(annotations, SIZES_BY_ANNOTATION);
-    cJSON_ArrayForEach (template, templates_of(statefulset)) {
+    JSON_EACH_MUTABLE (template, templates_of(statefulset)) {
         const char *name = kube_object_name(template) ?: "";
         const cJSON *size = json_get(declared, name);
         const cJSON *accepted = json_path(neoset, "status", "acceptedStorage", name, NULL);

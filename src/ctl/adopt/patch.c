@@ -34,7 +34,7 @@ void patch_store(const struct adoption *adoption, cJSON *neoset)
 {
     CLEANUP_FREE char *text = json_print(adoption->patches);
     if (adoption->patches->child)
-        json_set_str(json_path(neoset, "metadata", "annotations", NULL), PATCHES_ANNOTATION, text);
+        json_set_str(json_get(neoset, "metadata", "annotations"), PATCHES_ANNOTATION, text);
 }
 
 int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSON *set, struct error **err)
@@ -46,11 +46,10 @@ int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSO
 cJSON *patch_difference(const cJSON *from, const cJSON *to)
 {
     cJSON *patch = json_new_object();
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, from)
+    JSON_EACH (member, from)
         if (!json_get(to, member->string))
             json_add_item(patch, member->string, cJSON_CreateNull());
-    cJSON_ArrayForEach (member, to) {
+    JSON_EACH (member, to) {
         const cJSON *old = json_get(from, member->string);
         if (!old || !json_equal(old, member))
             json_add_item(patch, member->string,
@@ -65,10 +64,10 @@ cJSON *patch_follow(const struct sight *sight)
     cJSON *patch = migration_neoset_patch(sight->neo, sight->set);
     /* A merge patch removes only what it sets to null. So the template is sent as its difference from the
      * NeoSet's, or a field that the StatefulSet has lost would stay. */
-    const cJSON *template = json_path(patch, "spec", "template", NULL);
+    const cJSON *template = json_get(patch, "spec", "template");
     if (template)
         json_set_item(json_get(patch, "spec"), "template",
-                      patch_difference(json_path(sight->neo, "spec", "template", NULL), template));
+                      patch_difference(json_get(sight->neo, "spec", "template"), template));
     return patch;
 }
 
@@ -196,9 +195,8 @@ char *patch_describe(const cJSON *neoset, const cJSON *patched)
     if (!changes->child)
         return NULL;
     struct buf text = BUF_INIT(TEXT_MAX);
-    const cJSON *part = NULL, *field = NULL;
-    cJSON_ArrayForEach (part, changes)
-        cJSON_ArrayForEach (field, part)
+    JSON_EACH (part, changes)
+        JSON_EACH (field, part)
             buf_addf(&text, "%s%s.%s", text.length > 0 ? ", " : "changes ", part->string, field->string);
     struct intern *pool = intern_make();
     struct cached_set *from = cached_set_make(pool, neoset), *to = cached_set_make(pool, patched);

@@ -34,15 +34,14 @@ bool pod_is_member(const cJSON *set, const cJSON *pod)
 
 bool pod_is_live_member(const cJSON *set, const cJSON *pod)
 {
-    const char *phase = json_path_str(pod, "status", "phase", NULL);
+    const char *phase = json_str(pod, "status", "phase");
     return pod_is_member(set, pod) && !kube_object_is_deleting(pod) && !str_equal(phase, "Failed") &&
            !str_equal(phase, "Succeeded");
 }
 
 bool pods_are_gone(const cJSON *set, const cJSON *pods)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods)
+    JSON_EACH (pod, pods)
         if (pod_is_member(set, pod) && !kube_object_is_deleting(pod))
             return false;
     return json_int64_or(json_get(set, "spec"), "replicas", 1) > 0;
@@ -70,8 +69,8 @@ static bool runs_template(const struct sight *sight, struct intern *pool, const 
 static int check_rollout(const struct sight *sight, const struct cached_set *set, struct error **err)
 {
     int present = 0, outdated = 0;
-    const cJSON *pod = NULL, *example = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    const cJSON *example = NULL;
+    JSON_EACH (pod, sight->pods) {
         if (!pod_is_live_member(sight->neo, pod))
             continue;
         present += !pod_is_surplus(sight->neo, pod);
@@ -87,8 +86,7 @@ static int check_rollout(const struct sight *sight, const struct cached_set *set
             kube_object_name(example), outdated);
     /* The new StatefulSet knows only the newest template. It would create a missing pod from that, although a
      * partition or a pause holds the pod back on the current revision. */
-    const cJSON *current =
-        sight_revision(sight, json_path_str(sight->neo, "status", "currentRevisionName", NULL));
+    const cJSON *current = sight_revision(sight, json_str(sight->neo, "status", "currentRevisionName"));
     bool holds_pods = set->spec.partition > 0 ||
                       (set->spec.pause && !kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION));
     bool lacks_pod = present < set->spec.replicas || set->spec.replicas == 0;
@@ -114,15 +112,14 @@ static int refuse_hook(const struct cached_set *set, const char *hook, const cha
 
 static int check_scale_down(const struct sight *sight, const struct cached_set *set, struct error **err)
 {
-    const cJSON *primary = json_path(sight->neo, "spec", "updateStrategy", "primary", "selector", NULL);
+    const cJSON *primary = json_get(sight->neo, "spec", "updateStrategy", "primary", "selector");
     const char *hook = hook_kind_text(HOOK_BEFORE_SCALE_DOWN);
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    JSON_EACH (pod, sight->pods) {
         if (set->spec.replicas == 0 || !pod_is_surplus(sight->neo, pod))
             continue;
         if (has_hook(sight->neo, hook))
             return refuse_hook(set, hook, kube_object_name(pod), err);
-        if (set->primary && selector_matches(primary, json_path(pod, "metadata", "labels", NULL)))
+        if (set->primary && selector_matches(primary, json_get(pod, "metadata", "labels")))
             return error_set(err, ERROR_REFUSED,
                              "the StatefulSet would delete %s, which is the primary and not among the "
                              "replicas. Switch over to another pod, or scale up again",
@@ -135,8 +132,7 @@ static int check_scale_down(const struct sight *sight, const struct cached_set *
  * because a StatefulSet replaces such a pod without a hook too. */
 static int check_hook_runs(const struct sight *sight, const struct cached_set *set, struct error **err)
 {
-    const cJSON *run = NULL;
-    cJSON_ArrayForEach (run, json_path(sight->neo, "status", "hooks", NULL)) {
+    JSON_EACH (run, json_get(sight->neo, "status", "hooks")) {
         const char *hook = json_str(run, "hook");
         CLEANUP_FREE char *pod = xasprintf("%s-%" PRId64, set->name, json_int64_or(run, "ordinal", 0));
         bool is_over = str_equal(json_str(run, "state"), "Succeeded") &&

@@ -31,8 +31,7 @@ static int get(const struct adoption *adoption, enum kube_resource resource, cJS
 static const cJSON *find_backup(const struct sight *sight, const char *name, bool is_of_undo)
 {
     const cJSON *found = NULL;
-    const cJSON *revision = NULL;
-    cJSON_ArrayForEach (revision, sight->revisions) {
+    JSON_EACH (revision, sight->revisions) {
         if (!kube_object_label(revision, BACKUP_LABEL) || kube_object_is_deleting(revision) ||
             !str_equal(kube_object_annotation(revision, BACKUP_ADOPTED_BY), name) ||
             !backup_manifest(revision) ||
@@ -63,7 +62,7 @@ int sight_read(const struct adoption *adoption, struct sight *ret, struct error 
     const cJSON *of_undo = find_backup(ret, adoption->wanted->name, true);
     ret->kept = of_undo ? of_undo : ret->original;
     const cJSON *owner = ret->set ? ret->set : (ret->neo ? ret->neo : backup_manifest(ret->kept));
-    CLEANUP_FREE char *selector = selector_print(json_path(owner, "spec", "selector", NULL));
+    CLEANUP_FREE char *selector = selector_print(json_get(owner, "spec", "selector"));
     if (!selector) {
         ret->pods = json_new_array();
         return 0;
@@ -90,10 +89,7 @@ const cJSON *sight_revision(const struct sight *sight, const char *name)
 
 void adoption_say(const struct adoption *adoption, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *line = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *line = FORMAT_ARGUMENTS(format);
     struct out messages;
     out_init(&messages, STDERR_FILENO);
     out_say(sheet_is_table(adoption->wanted->look) ? adoption->wanted->out : &messages, line);
@@ -176,12 +172,12 @@ void adoption_show(const struct adoption *adoption, struct plan_row *rows, size_
     };
     struct sheet *sheet =
         sheet_begin(adoption->wanted->out, adoption->wanted->look, columns, ARRAY_SIZE(columns));
-    for (size_t i = 0; i < count; i++) {
-        struct sheet_cell cells[] = {cell_text(title_of(rows[i].what, adoption->wanted->look)),
-                                     cell_text(rows[i].how)};
-        if (rows[i].how)
+    EACH (row, rows, count) {
+        struct sheet_cell cells[] = {cell_text(title_of(row->what, adoption->wanted->look)),
+                                     cell_text(row->how)};
+        if (row->how)
             sheet_row(sheet, cells);
-        free(rows[i].how);
+        free(row->how);
     }
     sheet_end(sheet);
     (void)out_flush(adoption->wanted->out, NULL);

@@ -61,9 +61,8 @@ static void give_up(struct trial *trial, const struct kube_answer *answer)
 
 static bool has_cause(const struct kube_answer *answer, const char *reason, const char *field)
 {
-    for (size_t i = 0; i < answer->cause_count; i++)
-        if (str_equal(answer->causes[i].reason, reason) &&
-            (!field || str_equal(answer->causes[i].field, field)))
+    EACH (cause, answer->causes, answer->cause_count)
+        if (str_equal(cause->reason, reason) && (!field || str_equal(cause->field, field)))
             return true;
     return false;
 }
@@ -156,11 +155,11 @@ static bool has_moved(const struct trial *trial, const struct kube_answer *answe
  * change those and nothing else, which must count as unchanged. */
 static cJSON *compared_copy(const struct trial *trial, const cJSON *object)
 {
-    cJSON *copy = json_copy(object), *entry = NULL;
+    cJSON *copy = json_copy(object);
     cJSON *metadata = json_ensure_object(copy, "metadata");
     CLEANUP_JSON cJSON *managers = json_new_object();
     /* The API server sorts the entries by time, so they are compared as a set. */
-    cJSON_ArrayForEach (entry, json_get(metadata, "managedFields")) {
+    JSON_EACH_MUTABLE (entry, json_get(metadata, "managedFields")) {
         json_remove(entry, "time");
         CLEANUP_FREE char *text = json_print_sorted(entry);
         json_set_str(managers, text, "");
@@ -191,8 +190,8 @@ static bool contains(const cJSON *live, const cJSON *declared)
         return false;
     if (!cJSON_IsObject(declared) && !cJSON_IsArray(declared))
         return live && json_equal(live, declared);
-    const cJSON *member = NULL, *item = live ? live->child : NULL;
-    cJSON_ArrayForEach (member, declared) {
+    const cJSON *item = live ? live->child : NULL;
+    JSON_EACH (member, declared) {
         if (!contains(cJSON_IsObject(declared) ? json_get(live, member->string) : item, member))
             return false;
         item = item ? item->next : NULL;
@@ -256,8 +255,7 @@ static bool says_absent(const struct kube_answer *answer)
 
 static bool is_bulky(const cJSON *member)
 {
-    return str_equal(member->string, "fieldsV1") || str_equal(member->string, "annotations") ||
-           str_equal(member->string, "labels");
+    return IS_ONE_OF(member->string, "fieldsV1", "annotations", "labels");
 }
 
 /* The metadata without its large fields, because a copy is kept for each of up to 10,000 objects. */

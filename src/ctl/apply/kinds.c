@@ -42,22 +42,17 @@ static bool defines(const cJSON *definition, const char *version, const char *ki
     const char *group = json_str(spec, "group");
     size_t length = group ? strlen(group) : 0;
     if (!str_equal(json_str(definition, "kind"), "CustomResourceDefinition") || !group ||
-        !str_equal(json_path_str(spec, "names", "kind", NULL), kind) ||
-        strncmp(version, group, length) != 0 || version[length] != '/')
+        !str_equal(json_str(spec, "names", "kind"), kind) || strncmp(version, group, length) != 0 ||
+        version[length] != '/')
         return false;
-    const cJSON *served = NULL;
-    cJSON_ArrayForEach (served, json_get(spec, "versions"))
-        if (str_equal(json_str(served, "name"), version + length + 1))
-            return true;
-    return false;
+    return JSON_ANY(served, json_get(spec, "versions"),
+                    str_equal(json_str(served, "name"), version + length + 1));
 }
 
 static bool is_defined_here(const struct apply *apply, const char *version, const char *kind)
 {
-    for (size_t i = 0; i < apply->count; i++)
-        if (!apply->items[i].is_written && defines(apply->items[i].manifest->object, version, kind))
-            return true;
-    return false;
+    return ANY(item, apply->items, apply->count,
+               !item->is_written && defines(item->manifest->object, version, kind));
 }
 
 /* --- an item -------------------------------------------------------------------------------------------- */
@@ -115,8 +110,8 @@ static int find_kind(struct apply *apply, struct apply_item *item, struct error 
 
 int apply_find_kinds(struct apply *apply, struct error **err)
 {
-    for (size_t i = 0; i < apply->count; i++) {
-        int r = apply->items[i].is_known ? 0 : find_kind(apply, &apply->items[i], err);
+    EACH_MUTABLE (item, apply->items, apply->count) {
+        int r = item->is_known ? 0 : find_kind(apply, item, err);
         if (r < 0)
             return r;
     }

@@ -106,7 +106,7 @@ static int read_list(struct apply *apply, const struct group *group, struct erro
             return 0;
         read += (size_t)cJSON_GetArraySize(objects);
         take_page(group, objects);
-        str_replace(&token, json_path_str(list, "metadata", "continue", NULL));
+        str_replace(&token, json_str(list, "metadata", "continue"));
         if (!token || !*token) {
             for (size_t i = 0; i < group->count; i++)
                 group->items[i]->is_looked_at = true;
@@ -121,9 +121,9 @@ int apply_read_lists(struct apply *apply, struct error **err)
     CLEANUP_FREE struct apply_item **items = xcalloc(apply->count, sizeof *items);
     size_t count = 0;
     int r = 0;
-    for (size_t i = 0; i < apply->count; i++)
-        if (apply_can_be_tried(&apply->items[i]))
-            items[count++] = &apply->items[i];
+    EACH_MUTABLE (item, apply->items, apply->count)
+        if (apply_can_be_tried(item))
+            items[count++] = item;
     qsort(items, count, sizeof *items, by_place_and_name);
     for (size_t begin = 0, end; r == 0 && begin < count; begin = end) {
         for (end = begin + 1; end < count && by_place(items[begin], items[end]) == 0;)

@@ -44,9 +44,8 @@ static char *command_of(const struct apply *apply)
      * But -n is refused beside an object of another namespace, so it is then left out. */
     const struct ctl_server *server = apply->wanted->server;
     bool has_one_namespace = true;
-    for (size_t i = 0; i < apply->count; i++)
-        has_one_namespace &=
-            !apply->items[i].namespace || str_equal(apply->items[i].namespace, server->namespace);
+    EACH (item, apply->items, apply->count)
+        has_one_namespace &= !item->namespace || str_equal(item->namespace, server->namespace);
     if (has_one_namespace)
         add_option(&text, "n", server->namespace);
     if (option_is_given(options, "field-manager"))
@@ -63,13 +62,11 @@ static char *command_of(const struct apply *apply)
 static const struct apply_item *find_item(const struct apply *apply,
                                           const struct journal_operation_record *record)
 {
-    for (size_t i = 0; i < apply->count; i++) {
-        const struct apply_item *item = &apply->items[i];
+    EACH (item, apply->items, apply->count)
         if (item->is_known && str_equal(item->name, record->name) &&
             str_equal(item->namespace ? item->namespace : "", record->namespace) &&
             str_equal(kube_resource_id(item->resource), record->object))
             return item;
-    }
     return NULL;
 }
 

@@ -70,8 +70,7 @@ static int check(struct apply *apply, struct apply_item *item)
 
 int apply_check_growth(struct apply *apply, struct error **err)
 {
-    for (size_t i = 0; i < apply->count; i++) {
-        struct apply_item *item = &apply->items[i];
+    EACH_MUTABLE (item, apply->items, apply->count) {
         bool is_half = false;
         int r = 0;
         if (item->is_known && item->resource == KUBE_STATEFULSET && item->result != APPLY_WAITING)
@@ -98,9 +97,9 @@ int apply_begin_resize(struct apply *apply, struct apply_item *item, struct erro
 
 void apply_give_up_resizes(struct apply *apply)
 {
-    for (size_t i = 0; i < apply->count; i++) {
-        struct ctl_converge one = converge_of(apply, &apply->items[i], NULL);
-        if (apply->items[i].awaits_resize)
+    EACH (item, apply->items, apply->count) {
+        struct ctl_converge one = converge_of(apply, item, NULL);
+        if (item->awaits_resize)
             ctl_converge_give_up(&one);
     }
 }

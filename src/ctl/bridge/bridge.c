@@ -26,7 +26,7 @@ static bool is_requested(void *context, const cJSON *object)
     if (!str_equal(kube_object_uid(object), upgrade->uid))
         return false;
     if (!upgrade->is_confirmation)
-        return str_equal(json_path_str(object, "spec", "version", "version", NULL), upgrade->version);
+        return str_equal(json_str(object, "spec", "version", "version"), upgrade->version);
     if (!str_equal(kube_object_annotation(object, RELEASE_CONFIRM_ANNOTATION), upgrade->version))
         return false;
     /* The annotation stays after someone else has confirmed, even if the upgrade has since been put on hold.
@@ -78,10 +78,10 @@ static int fill_upgrade(void *context, const cJSON *object, struct step_request 
     json_add_str(json_add_object(json_add_object(request->body, "spec"), "version"), "version",
                  upgrade->version);
     request->fingerprint = xasprintf("version=%s", upgrade->version);
-    bool is_running = str_equal(json_path_str(object, "status", "version", NULL), upgrade->version);
+    bool is_running = str_equal(json_str(object, "status", "version"), upgrade->version);
     request->reason = xasprintf("%s: %s chart %s requested in Bridge", upgrade->name,
                                 is_running ? "the running" : "upgrade to", upgrade->version);
-    request->come_from = xstrdup_or_null(json_path_str(object, "spec", "version", "version", NULL));
+    request->come_from = xstrdup_or_null(json_str(object, "spec", "version", "version"));
     request->go_to = xstrdup(upgrade->version);
     return 0;
 }

@@ -24,21 +24,20 @@ static enum cluster_match match_cluster(const struct audit_journal *journal, con
 
 static int refuse_other_clusters(const struct audit *audit, const cJSON *cluster, struct error **err)
 {
-    for (size_t i = 0; i < audit->count; i++)
-        if (match_cluster(&audit->journals[i], cluster) == CLUSTER_OTHER)
+    EACH (journal, audit->journals, audit->count)
+        if (match_cluster(journal, cluster) == CLUSTER_OTHER)
             return error_set(
                 err, ERROR_REFUSED,
                 "journal %s is of another cluster: pass this cluster's with --journal, or choose "
                 "that cluster with --context",
-                audit->journals[i].meta->path);
+                journal->meta->path);
     return 0;
 }
 
 /* An object that the user may not get proves nothing. */
 static void add_uids(struct ctl_server *server, const struct audit_journal *journal, cJSON *cluster)
 {
-    const cJSON *recorded = NULL;
-    cJSON_ArrayForEach (recorded, json_get(journal->coverage, COVERAGE_CLUSTER)) {
+    JSON_EACH (recorded, json_get(journal->coverage, COVERAGE_CLUSTER)) {
         const char *path = recorded->string;
         CLEANUP_JSON cJSON *object = NULL;
         if (!path || !str_starts_with(path, "/api/v1/namespaces/") || json_get(cluster, path))

@@ -86,8 +86,7 @@ int continue_other_clusters(const struct ctl_continue *run, const char *forgets,
     int count = 0, r = ctl_journals_read(server, &journals, err);
     if (r < 0)
         return r;
-    for (size_t i = 0; i < journals.count; i++) {
-        const struct ctl_unfinished *one = &journals.items[i];
+    EACH (one, journals.items, journals.count) {
         if (one->is_here || !is_in_request(&journals, one, server, forgets))
             continue;
         r = forgets ? forget(server, one, err) : 0;
@@ -129,15 +128,14 @@ void continue_other_namespaces(const struct ctl_continue *run, bool searches_clu
     CLEANUP_JSON cJSON *named = json_new_object(), *backups = NULL;
     if (run->server->all_namespaces || ctl_journals_read(run->server, &journals, NULL) < 0)
         return;
-    for (size_t i = 0; i < journals.count; i++) {
-        const struct journal_operation_record *record = journals.items[i].record;
-        if (journals.items[i].is_here)
+    EACH (journal, journals.items, journals.count) {
+        const struct journal_operation_record *record = journal->record;
+        if (journal->is_here)
             name_namespace(run, named, record->kind, record->object, record->namespace, record->name);
     }
     if (searches_cluster)
         (void)ctl_list(run->server, KUBE_REVISION, NULL, BACKUP_LABEL, "ControllerRevisions", &backups, NULL);
-    const cJSON *backup = NULL;
-    cJSON_ArrayForEach (backup, backups)
+    JSON_EACH (backup, backups)
         if (backup_resize_manifest(backup))
             name_namespace(run, named, "resize", "StatefulSet", kube_object_namespace(backup),
                            kube_object_name(backup_resize_manifest(backup)));

@@ -20,7 +20,7 @@ static int name_declared_sizes(const struct ctl_continue *run, const char *name)
 {
     CLEANUP_JSON cJSON *set = get(run->server, KUBE_STATEFULSET, name), *declared = NULL;
     if (!set || sizes_read(set, &declared, NULL) < 0 ||
-        cJSON_GetArraySize(json_path(declared, "spec", "volumeClaimTemplates", NULL)) == 0)
+        cJSON_GetArraySize(json_get(declared, "spec", "volumeClaimTemplates")) == 0)
         return 0;
     CLEANUP_FREE char *command = sizes_withdraw_command(run->server->namespace, name);
     CLEANUP_FREE char *sentence =
@@ -53,8 +53,7 @@ static int name_hook_pods(const struct ctl_continue *run, const char *name)
     CLEANUP_JSON cJSON *pods = NULL;
     (void)ctl_list(run->server, KUBE_POD, namespace, selector, "pods", &pods, NULL);
     int count = 0;
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         /* Only the pod of `run-hook` has no controller. Deleting the hook pod of a rollout would not stop
          * that hook, because neoset-controller would run it again. */
         if (manual_hook_has_stopped(pod) || kube_object_controller(pod))

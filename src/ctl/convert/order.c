@@ -28,8 +28,8 @@ static const char *namespace_of(const cJSON *set)
 static size_t index_sets(const struct manifests *manifests, struct json_index *ret)
 {
     size_t count = 0;
-    for (size_t i = 0; i < manifests->count; i++) {
-        const cJSON *object = manifests->items[i].object;
+    EACH (manifest, manifests->items, manifests->count) {
+        const cJSON *object = manifest->object;
         if (!is_set(object))
             continue;
         json_index_add(ret, object, "%s", kube_object_name(object));
@@ -50,7 +50,7 @@ static cJSON *find_member(const struct json_index *sets, const cJSON *beside, co
 
 static const cJSON *order_of(const cJSON *set)
 {
-    const cJSON *order = json_path(set, "spec", "updateStrategy", "order", NULL);
+    const cJSON *order = json_get(set, "spec", "updateStrategy", "order");
     return cJSON_IsNull(order) ? NULL : order;
 }
 
@@ -64,8 +64,7 @@ static cJSON *group_of(const cJSON *set)
 static int check_group(const struct json_index *sets, const cJSON *set, const cJSON *group, bool is_alone,
                        struct error **err)
 {
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, group) {
+    JSON_EACH (name, group) {
         const cJSON *member = find_member(sets, set, name->valuestring);
         CLEANUP_JSON cJSON *theirs = member ? group_of(member) : NULL;
         if (!member && !is_alone)
@@ -88,8 +87,8 @@ static int check_group(const struct json_index *sets, const cJSON *set, const cJ
  * matches no set at all is mistyped. */
 static bool matches_a_set(const struct manifests *manifests, const cJSON *order)
 {
-    for (size_t i = 0; i < manifests->count; i++) {
-        const cJSON *object = manifests->items[i].object;
+    EACH (manifest, manifests->items, manifests->count) {
+        const cJSON *object = manifest->object;
         CLEANUP_JSON cJSON *group = is_set(object) ? order_group(order, kube_object_name(object)) : NULL;
         if (group)
             return true;
@@ -132,10 +131,9 @@ int convert_check_orders(const struct manifests *manifests, const bool *is_chang
 static char *name_release(const struct json_index *sets, const cJSON *set, const cJSON *group)
 {
     CLEANUP_BUF struct buf hashes = BUF_INIT(SIZE_MAX);
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, group) {
+    JSON_EACH (name, group) {
         const cJSON *member = find_member(sets, set, name->valuestring);
-        const cJSON *template = json_path(member, "spec", "template", NULL);
+        const cJSON *template = json_get(member, "spec", "template");
         const char *given = kube_object_annotation(member, NEOSET_RELEASE_ANNOTATION);
         if (!template || !is_neoset(member) || (given && !str_starts_with(given, NEOSET_RELEASE_PREFIX)))
             return NULL;
@@ -163,8 +161,7 @@ void convert_name_releases(struct manifests *manifests, bool *is_changed)
         /* The group is named if this convert has converted any member. The others may be NeoSets already,
          * from an earlier convert. */
         bool has_converted = false;
-        const cJSON *name = NULL;
-        cJSON_ArrayForEach (name, group)
+        JSON_EACH (name, group)
             has_converted |= json_index_find(&converted, "%s", name->valuestring).count > 0;
         CLEANUP_FREE char *release = has_converted ? name_release(&sets, set, group) : NULL;
         if (!release)

@@ -15,8 +15,7 @@ enum { PATCH_BYTES_MAX = 1 << 20 };
 
 static bool has_only_labels_and_annotations(const cJSON *metadata)
 {
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, metadata)
+    JSON_EACH (member, metadata)
         if (!str_equal(member->string, "labels") && !str_equal(member->string, "annotations"))
             return false;
     return cJSON_IsObject(metadata);
@@ -27,8 +26,7 @@ static int check(const cJSON *patch, const char *name, struct error **err)
     if (!cJSON_IsObject(patch))
         return error_set(err, ERROR_INVALID, "%s is not a merge patch: it must be an object (" EXAMPLE ")",
                          name);
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, patch) {
+    JSON_EACH (member, patch) {
         bool is_allowed = str_equal(member->string, "spec") ? cJSON_IsObject(member)
                                                             : str_equal(member->string, "metadata") &&
                                                                   has_only_labels_and_annotations(member);
@@ -118,10 +116,9 @@ static cJSON *set_member(cJSON *object, cJSON *old, const char *key, cJSON *valu
 static int merge(cJSON *object, const cJSON *patch, const char *parent, bool guards_lists, struct error **err)
 {
     CLEANUP_JSON_INDEX struct json_index members = {0};
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, object)
+    JSON_EACH (member, object)
         json_index_add(&members, member, "%s", member->string);
-    cJSON_ArrayForEach (member, patch) {
+    JSON_EACH (member, patch) {
         const char *key = member->string;
         struct json_nodes found = json_index_find(&members, "%s", key);
         cJSON *old = found.count > 0 ? found.items[0] : NULL;
@@ -148,8 +145,7 @@ static void drop_other_hook_form(cJSON *object, const cJSON *patch)
 {
     static const char *const short_form[] = {"fromContainer", "command",     "env",
                                              "labels",        "annotations", "resources"};
-    const cJSON *hook = NULL;
-    cJSON_ArrayForEach (hook, json_path(patch, "spec", "hooks", NULL)) {
+    JSON_EACH (hook, json_get(patch, "spec", "hooks")) {
         cJSON *old = hook->string ? json_path(object, "spec", "hooks", hook->string, NULL) : NULL;
         if (!cJSON_IsObject(old))
             continue;

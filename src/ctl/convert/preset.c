@@ -12,9 +12,9 @@ static cJSON *read_file(const char *name)
 {
     cJSON *patch = NULL;
     struct yaml_documents parsed = {0};
-    for (size_t i = 0; i < ARRAY_SIZE(preset_files); i++)
-        if (str_equal(preset_files[i].name, name) &&
-            yaml_parse(preset_files[i].yaml, strlen(preset_files[i].yaml), name, &parsed, NULL) == 0)
+    EACH (preset_file, preset_files, ARRAY_SIZE(preset_files))
+        if (str_equal(preset_file->name, name) &&
+            yaml_parse(preset_file->yaml, strlen(preset_file->yaml), name, &parsed, NULL) == 0)
             patch = STEAL(parsed.items[0]);
     yaml_documents_done(&parsed);
     return patch;
@@ -27,15 +27,15 @@ int preset_add(cJSON *patches, const char *name, struct error **err)
         return error_set(err, ERROR_INVALID, "there is no preset \"%.80s\": use one of " PRESET_NAMES, name);
     /* The file names the chart's default PodDisruptionBudget, and afterReplacement is invalid without one.
      * budget_patch() sets both, if the set has one. */
-    json_remove(json_path(patch, "spec", "updateStrategy", NULL), "podDisruptionBudget");
-    json_remove(json_path(patch, "spec", "hooks", "afterUpdate", NULL), "afterReplacement");
+    json_remove(json_get(patch, "spec", "updateStrategy"), "podDisruptionBudget");
+    json_remove(json_get(patch, "spec", "hooks", "afterUpdate"), "afterReplacement");
     json_append_item(patches, patch);
     return 0;
 }
 
 static const char *template_annotation(const cJSON *set)
 {
-    return kube_object_annotation(json_path(set, "spec", "template", NULL), NEOSET_PRESET_ANNOTATION);
+    return kube_object_annotation(json_get(set, "spec", "template"), NEOSET_PRESET_ANNOTATION);
 }
 
 const char *preset_annotation(const cJSON *set)
@@ -58,7 +58,7 @@ static int check_agreement(const char *annotated, const char *other, const char 
 
 static const cJSON *budget_field(const cJSON *object)
 {
-    return json_path(object, "spec", "updateStrategy", "podDisruptionBudget", NULL);
+    return json_get(object, "spec", "updateStrategy", "podDisruptionBudget");
 }
 
 static const char *only_name(const cJSON *names)
@@ -69,8 +69,8 @@ static const char *only_name(const cJSON *names)
 /* The name of the set's PodDisruptionBudget, or NULL. The caller frees it. */
 static char *find_budget(const cJSON *set, const cJSON *given, struct other_tools *tools)
 {
-    const cJSON *chosen = budget_field(set), *patch = NULL;
-    cJSON_ArrayForEach (patch, given)
+    const cJSON *chosen = budget_field(set);
+    JSON_EACH (patch, given)
         if (budget_field(patch))
             chosen = budget_field(patch);
     if (chosen) /* also a null, with which the user asks for none */
@@ -93,7 +93,7 @@ static cJSON *budget_patch(const char *preset, const char *budget)
 {
     CLEANUP_JSON cJSON *file = read_file(preset);
     cJSON *patch = json_make("{spec: {updateStrategy: {podDisruptionBudget: %s}}}", budget);
-    if (json_bool_or(json_path(file, "spec", "hooks", "afterUpdate", NULL), "afterReplacement", false))
+    if (json_bool_or(json_get(file, "spec", "hooks", "afterUpdate"), "afterReplacement", false))
         json_add_item(json_get(patch, "spec"), "hooks", json_make("{afterUpdate: {afterReplacement: true}}"));
     return patch;
 }
@@ -123,8 +123,7 @@ int preset_patches_for(const cJSON *set, const char *flag, const cJSON *given, s
     CLEANUP_FREE char *budget = annotated || flag ? find_budget(set, given, tools) : NULL;
     if (budget && *budget)
         ENSURE(cJSON_InsertItemInArray(patches, 0, budget_patch(annotated ?: flag, budget)));
-    const cJSON *patch = NULL;
-    cJSON_ArrayForEach (patch, given)
+    JSON_EACH (patch, given)
         json_append_item(patches, json_copy(patch));
     *ret = STEAL(patches);
     return 0;

@@ -11,9 +11,9 @@ static void add_expansions(const struct sizes_progress *progress, struct forecas
 {
     const struct volume_items *claims = &progress->decision.claims;
     struct forecast_row *row = NULL;
-    for (size_t i = 0; i < claims->count; i++)
-        row = forecast_add(forecast, FORECAST_GROW, claims->items[i].name, "%s -> %s, by neoset-controller",
-                           claims->items[i].from ?: "no size", claims->items[i].to);
+    EACH (claim, claims->items, claims->count)
+        row = forecast_add(forecast, FORECAST_GROW, claim->name, "%s -> %s, by neoset-controller",
+                           claim->from ?: "no size", claim->to);
     CLEANUP_FREE char *skipped = volume_decision_skipped_text(&progress->decision);
     if (row && progress->needs_recreation)
         forecast_note(row, "the StatefulSet is recreated later, without restarting its pods, unless the "

@@ -24,17 +24,16 @@ static void keep(cJSON *object, const cJSON *live, const char *key)
  * has the selector, and a patch by a person or an autoscaler does not. */
 static bool is_deployment_tool(const cJSON *entry)
 {
-    return json_path(entry, "fieldsV1", "f:spec", "f:selector", NULL) != NULL;
+    return json_get(entry, "fieldsV1", "f:spec", "f:selector") != NULL;
 }
 
 /* The spec fields of the tools that deploy the object. */
 static cJSON *deployed_fields(const cJSON *live)
 {
     cJSON *fields = json_new_object();
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
+    JSON_EACH (entry, json_get(live, "metadata", "managedFields"))
         if (is_deployment_tool(entry))
-            kube_fields_add(fields, json_path(entry, "fieldsV1", "f:spec", NULL));
+            kube_fields_add(fields, json_get(entry, "fieldsV1", "f:spec"));
     return fields;
 }
 
@@ -43,19 +42,15 @@ static cJSON *deployed_fields(const cJSON *live)
  * it too. */
 static bool is_deployed_client_side(const cJSON *live)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
-        if (is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"))
-            return false;
-    return true;
+    return !JSON_ANY(entry, json_get(live, "metadata", "managedFields"),
+                     is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"));
 }
 
 /* The API server defaults these objects, and a client-side tool becomes their manager although its manifest
  * never had them. So their absence from the manifest does not mean that it has dropped them. */
 static bool has_default(const char *key)
 {
-    return str_equal(key, "updateStrategy") || str_equal(key, "inPlaceUpdateStrategy") ||
-           str_equal(key, "rollingUpdate");
+    return IS_ONE_OF(key, "updateStrategy", "inPlaceUpdateStrategy", "rollingUpdate");
 }
 
 /* Keeps live[key], as far as the manifest omits it and it is not among the deployed fields. If the manifest
@@ -64,7 +59,7 @@ static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed
                          bool is_client_side)
 {
     CLEANUP_FREE char *field = xasprintf("f:%s", key);
-    const cJSON *own = json_get(deployed, field), *value = json_get(live, key), *member = NULL;
+    const cJSON *own = json_get(deployed, field), *value = json_get(live, key);
     bool is_omitted = !is_given(object, key);
     if (own && is_omitted && is_client_side && !has_default(key))
         return;
@@ -73,7 +68,7 @@ static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed
     } else if (cJSON_IsObject(value) && (!own || own->child) &&
                (is_omitted || cJSON_IsObject(json_get(object, key)))) {
         cJSON *merged = json_ensure_object(object, key);
-        cJSON_ArrayForEach (member, value)
+        JSON_EACH (member, value)
             keep_foreign(merged, value, own, member->string, is_client_side);
         if (is_omitted && !merged->child)
             json_remove(object, key);
@@ -82,9 +77,8 @@ static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed
 
 static void add_metadata(cJSON *object, const cJSON *manifest, const char *map)
 {
-    const cJSON *member = NULL;
     if (cJSON_IsObject(json_path(manifest, "metadata", map, NULL)))
-        cJSON_ArrayForEach (member, json_path(manifest, "metadata", map, NULL))
+        JSON_EACH (member, json_path(manifest, "metadata", map, NULL))
             if (!cJSON_IsNull(member))
                 json_set_item(json_ensure_object(json_get(object, "metadata"), map), member->string,
                               json_copy(member));
@@ -93,12 +87,12 @@ static void add_metadata(cJSON *object, const cJSON *manifest, const char *map)
 /* Keeps the pod template's labels or annotations that only others have set, such as Reloader or admission. */
 static void keep_template_metadata(cJSON *spec, const cJSON *live, const cJSON *deployed, const char *map)
 {
-    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL), *value = NULL;
+    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL);
     cJSON *template = json_get(spec, "template");
     CLEANUP_FREE char *key = xasprintf("f:%s", map);
     if (!deployed->child || !cJSON_IsObject(template))
         return;
-    cJSON_ArrayForEach (value, values) {
+    JSON_EACH (value, values) {
         CLEANUP_FREE char *field = xasprintf("f:%s", value->string);
         if (!json_path(deployed, "f:template", "f:metadata", key, field, NULL))
             keep(json_ensure_object(json_ensure_object(template, "metadata"), map), values, value->string);
@@ -122,7 +116,7 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
     keep_template_metadata(spec, live, deployed, "annotations");
     if (json_bool_or(json_get(old, "updateStrategy"), "pause", false))
         keep(json_ensure_object(spec, "updateStrategy"), json_get(old, "updateStrategy"), "pause");
-    const cJSON *annotations = json_path(old, "template", "metadata", "annotations", NULL);
+    const cJSON *annotations = json_get(old, "template", "metadata", "annotations");
     if (is_given(annotations, EDIT_RESTARTED_AT) && cJSON_IsObject(json_get(spec, "template")))
         keep(json_ensure_object(json_ensure_object(json_get(spec, "template"), "metadata"), "annotations"),
              annotations, EDIT_RESTARTED_AT);
@@ -140,11 +134,9 @@ static const cJSON *find_manifest(const struct apply *apply, const char *namespa
 
 cJSON *deployed_group(const struct apply *apply, const struct apply_item *item, const cJSON *set)
 {
-    CLEANUP_JSON cJSON *group =
-        order_group(json_path(set, "spec", "updateStrategy", "order", NULL), item->name);
+    CLEANUP_JSON cJSON *group = order_group(json_get(set, "spec", "updateStrategy", "order"), item->name);
     CLEANUP_JSON cJSON *others = group ? json_new_array() : NULL;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, group) {
+    JSON_EACH (entry, group) {
         const char *name = entry->valuestring;
         if (str_equal(name, item->name))
             continue;

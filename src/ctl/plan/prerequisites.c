@@ -76,8 +76,8 @@ static bool is_related(const struct apply_item *item, enum relation relation,
         return json_bool_or(object, "allowVolumeExpansion", false) &&
                (!rejection->storage_class || str_equal(item->name, rejection->storage_class));
     case ITS_CRD:
-        return str_equal(json_path_str(object, "spec", "group", NULL), info->group) &&
-               str_equal(json_path_str(object, "spec", "names", "kind", NULL), info->kind);
+        return str_equal(json_str(object, "spec", "group"), info->group) &&
+               str_equal(json_str(object, "spec", "names", "kind"), info->kind);
     }
     UNREACHABLE();
 }
@@ -89,11 +89,11 @@ static bool is_prerequisite(const struct apply_item *item, const struct rejectio
     if (item == rejection->item || (!may_change && item->result != APPLY_CREATED) ||
         (item->namespace && !str_equal(item->namespace, rejection->item->namespace)))
         return false;
-    for (size_t i = 0; i < ARRAY_SIZE(prerequisites); i++) {
-        const char *words = prerequisites[i].words;
-        const char *at = str_equal(kind, prerequisites[i].kind) ? strstr(rejection->message, words) : NULL;
-        if (at && (may_change || !prerequisites[i].must_exist) &&
-            is_related(item, prerequisites[i].relation, rejection, at + strlen(words)))
+    EACH (prerequisite, prerequisites, ARRAY_SIZE(prerequisites)) {
+        const char *words = prerequisite->words;
+        const char *at = str_equal(kind, prerequisite->kind) ? strstr(rejection->message, words) : NULL;
+        if (at && (may_change || !prerequisite->must_exist) &&
+            is_related(item, prerequisite->relation, rejection, at + strlen(words)))
             return true;
     }
     return false;
@@ -101,8 +101,7 @@ static bool is_prerequisite(const struct apply_item *item, const struct rejectio
 
 bool plan_awaits_prerequisite(struct plan_shared *shared, const struct rejection *rejection)
 {
-    for (size_t i = 0; i < shared->apply->count; i++) {
-        const struct apply_item *item = &shared->apply->items[i];
+    EACH (item, shared->apply->items, shared->apply->count) {
         if (!is_prerequisite(item, rejection))
             continue;
         CLEANUP_FREE char *rejected = apply_object_text(rejection->item), *first = apply_object_text(item);

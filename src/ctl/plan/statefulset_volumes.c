@@ -12,11 +12,9 @@
 static bool resize_awaits_prerequisite(const struct workload *workload, const struct volume_items *claims,
                                        const char *message)
 {
-    for (size_t i = 0; i < claims->count; i++)
-        if (plan_awaits_prerequisite(workload->shared, &(struct rejection){workload->item, KUBE_CLAIM,
-                                                                           message, claims->items[i].class}))
-            return true;
-    return false;
+    return ANY(claim, claims->items, claims->count,
+               plan_awaits_prerequisite(
+                   workload->shared, &(struct rejection){workload->item, KUBE_CLAIM, message, claim->class}));
 }
 
 /* The dry runs of `resize plan`. False, with a row, if one fails. */
@@ -59,8 +57,7 @@ static void add_volume_refusal(struct forecast *forecast, const struct volume_de
 {
     struct forecast_row *row =
         forecast_add(forecast, FORECAST_REFUSED, NULL, "%s", volume_outcome_reason(decision->outcome));
-    for (size_t i = 0; i < decision->refused.count; i++) {
-        const struct volume_item *item = &decision->refused.items[i];
+    EACH (item, decision->refused.items, decision->refused.count) {
         if (decision->outcome == VOLUME_SHRINK)
             forecast_note(row, "%s %s -> %s", item->name, item->from, item->to);
         else
@@ -89,9 +86,8 @@ static bool add_declared_sizes(struct workload *workload, bool changes_sizes)
         CLEANUP_JSON cJSON *sized = json_copy(workload->live), *patch = json_new_array();
         recreate_put_sizes(sized, workload->manifest);
         patch_add_operation(patch, "/spec/volumeClaimTemplates",
-                            json_path(sized, "spec", "volumeClaimTemplates", NULL));
-        patch_add_operation(patch, "/metadata/labels",
-                            json_path(workload->object, "metadata", "labels", NULL));
+                            json_get(sized, "spec", "volumeClaimTemplates"));
+        patch_add_operation(patch, "/metadata/labels", json_get(workload->object, "metadata", "labels"));
         struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
                                               .method = "PATCH",
                                               .resource = item->resource,
@@ -135,10 +131,10 @@ void workload_add_statefulset_volumes(struct workload *workload)
         return;
     const struct volume_items *items = decision.claims.count > 0 ? &decision.claims : &decision.grown;
     struct forecast_row *row = NULL;
-    for (size_t i = 0; i < items->count; i++)
-        row = forecast_add(workload->forecast, FORECAST_GROW, items->items[i].name,
+    EACH (item, items->items, items->count)
+        row = forecast_add(workload->forecast, FORECAST_GROW, item->name,
                            "%s -> %s; needs `neosetctl resize converge` or `neosetctl apply`",
-                           items->items[i].from ? items->items[i].from : "no size", items->items[i].to);
+                           item->from ? item->from : "no size", item->to);
     CLEANUP_FREE char *skipped = volume_decision_skipped_text(&decision);
     if (row && skipped)
         forecast_note(row, "%s", skipped);

@@ -73,7 +73,7 @@ static struct budget *declared_budget(const char *name, const cJSON *manifest)
 /* The PodDisruptionBudget that the NeoSet names. NULL also if it is unreadable. */
 static struct budget *read_budget(struct workload *workload)
 {
-    const char *name = json_path_str(workload->object, "spec", "updateStrategy", "podDisruptionBudget", NULL);
+    const char *name = json_str(workload->object, "spec", "updateStrategy", "podDisruptionBudget");
     const char *namespace = workload->item->namespace;
     if (!name || !*name)
         return NULL;
@@ -81,13 +81,11 @@ static struct budget *read_budget(struct workload *workload)
     CLEANUP_JSON cJSON *object = NULL;
     int r = ctl_get(workload->server, path, "the PodDisruptionBudget", &object, NULL);
     workload->forecast->is_unchecked |= r < 0 && r != -ERROR_NOT_FOUND;
-    for (size_t i = 0; i < workload->apply->count; i++) {
-        const struct apply_item *item = &workload->apply->items[i];
+    EACH (item, workload->apply->items, workload->apply->count)
         if (item->resource == KUBE_BUDGET && str_equal(item->namespace, namespace) &&
             str_equal(item->name, name) &&
             !json_equal(json_get(item->manifest->object, "spec"), json_get(object, "spec")))
             return declared_budget(name, item->manifest->object);
-    }
     if (r == -ERROR_NOT_FOUND)
         return budget_make(name, NULL, 404, "not found", 0);
     return object ? budget_make(name, object, 0, NULL, 0) : NULL;
@@ -96,12 +94,10 @@ static struct budget *read_budget(struct workload *workload)
 const cJSON *workload_read_quotas(struct workload *workload)
 {
     const char *namespace = workload->item->namespace;
-    for (size_t i = 0; i < workload->apply->count; i++) {
-        const struct apply_item *item = &workload->apply->items[i];
+    EACH (item, workload->apply->items, workload->apply->count)
         if (item->resource == KUBE_QUOTA && item->result == APPLY_CHANGED &&
             str_equal(item->namespace, namespace))
             return NULL;
-    }
     CLEANUP_FREE char *key = xasprintf("%s/%s", namespace, kube_resource_id(KUBE_QUOTA));
     cJSON *items = json_get(workload->shared->lists, key);
     if (!items &&
@@ -237,16 +233,16 @@ static cJSON *patch_body(struct workload *workload)
     cJSON *spec = json_get(workload->object, "spec");
     /* A StatefulSet's volumeClaimTemplates are immutable, so statefulset_volumes.c checks them
      * instead. */
-    const cJSON *templates = json_path(workload->live, "spec", "volumeClaimTemplates", NULL);
+    const cJSON *templates = json_get(workload->live, "spec", "volumeClaimTemplates");
     if (is_statefulset(workload))
         json_remove(spec, "volumeClaimTemplates");
     if (is_statefulset(workload) && templates)
         json_add_item(spec, "volumeClaimTemplates", json_copy(templates));
     cJSON *patch = json_new_array();
     patch_add_operation(patch, "/spec", spec);
-    patch_add_operation(patch, "/metadata/labels", json_path(workload->object, "metadata", "labels", NULL));
+    patch_add_operation(patch, "/metadata/labels", json_get(workload->object, "metadata", "labels"));
     patch_add_operation(patch, "/metadata/annotations",
-                        json_path(workload->object, "metadata", "annotations", NULL));
+                        json_get(workload->object, "metadata", "annotations"));
     return patch;
 }
 
@@ -325,14 +321,14 @@ static void note_difference(void *context, const struct kube_difference *differe
  * are removed on both sides, or they would show as changes. */
 static cJSON *spec_without_defaults(const cJSON *set)
 {
-    cJSON *spec = json_copy(json_get(set, "spec")), *claim = NULL;
+    cJSON *spec = json_copy(json_get(set, "spec"));
     if (json_get(spec, "template"))
         json_set_item(spec, "template", defaults_normalise_template(json_get(spec, "template")));
-    cJSON_ArrayForEach (claim, json_get(spec, "volumeClaimTemplates")) {
+    JSON_EACH_MUTABLE (claim, json_get(spec, "volumeClaimTemplates")) {
         json_remove(claim, "apiVersion");
         json_remove(claim, "kind");
         json_remove(claim, "status");
-        if (str_equal(json_path_str(claim, "spec", "volumeMode", NULL), "Filesystem"))
+        if (str_equal(json_str(claim, "spec", "volumeMode"), "Filesystem"))
             json_remove(json_get(claim, "spec"), "volumeMode");
     }
     return spec;
@@ -373,8 +369,7 @@ static void add_other_change(struct workload *workload)
 static cJSON *read_events(struct workload *workload)
 {
     cJSON *events = json_new_object();
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, workload->pods) {
+    JSON_EACH (pod, workload->pods) {
         const char *uid = kube_object_uid(pod), *namespace = kube_object_namespace(pod);
         const cJSON *sandbox = kube_object_condition(pod, "PodReadyToStartContainers");
         if (!uid || !namespace || !str_equal(json_str(sandbox, "status"), "False"))
@@ -407,7 +402,7 @@ static void add_rows(struct workload *workload)
         if (!forecast_has(forecast, FORECAST_REFUSED))
             forecast_statefulset_pods(input, forecast);
     } else {
-        if (cJSON_GetArraySize(json_path(input->object, "spec", "volumeClaimTemplates", NULL)) > 0) {
+        if (cJSON_GetArraySize(json_get(input->object, "spec", "volumeClaimTemplates")) > 0) {
             input->claims = workload_list_once(workload, KUBE_CLAIM);
             input->quotas = workload_read_quotas(workload);
             forecast_neoset_volumes(input, forecast);
@@ -471,11 +466,9 @@ static void warn_of_unmounted_claim(const struct workload *workload)
 static bool lacks_attributes_class(const struct workload *workload, const char *name)
 {
     static const char kind[] = "VolumeAttributesClass";
-    for (size_t i = 0; i < workload->apply->count; i++) {
-        const struct apply_item *item = &workload->apply->items[i];
+    EACH (item, workload->apply->items, workload->apply->count)
         if (str_equal(json_str(item->manifest->object, "kind"), kind) && str_equal(item->name, name))
             return false;
-    }
     CLEANUP_JSON cJSON *class = NULL;
     int r = ctl_get_any(workload->server, "storage.k8s.io", kind, NULL, name, &class, NULL);
     return r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED;
@@ -484,9 +477,8 @@ static bool lacks_attributes_class(const struct workload *workload, const char *
 static void warn_of_missing_attributes_classes(const struct workload *workload)
 {
     const struct ctl_apply *wanted = workload->apply->wanted;
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, json_path(workload->object, "spec", "volumeClaimTemplates", NULL)) {
-        const char *name = json_path_str(template, "spec", "volumeAttributesClassName", NULL);
+    JSON_EACH (template, json_get(workload->object, "spec", "volumeClaimTemplates")) {
+        const char *name = json_str(template, "spec", "volumeAttributesClassName");
         if (!name || !*name || !lacks_attributes_class(workload, name))
             continue;
         CLEANUP_FREE char *warning = xasprintf("warning: %s: there is no VolumeAttributesClass %s, so a new "
@@ -504,8 +496,7 @@ static void warn_of_attributes_classes(const struct workload *workload)
     struct set_view set;
     set_view_make(workload->object, &set);
     CLEANUP_JSON cJSON *differences = replacement_differences(&set, workload->object, workload->input.claims);
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, differences) {
+    JSON_EACH (claim, differences) {
         const char *patch = json_str(claim, "patch"), *advice = json_str(claim, "advice");
         if (!patch && !advice)
             continue;

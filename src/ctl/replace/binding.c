@@ -12,7 +12,7 @@
 
 static const cJSON *request_of(const cJSON *spec)
 {
-    return json_path(spec, "resources", "requests", "storage", NULL);
+    return json_get(spec, "resources", "requests", "storage");
 }
 
 /* Both specs have the same value, or neither has one. */
@@ -34,13 +34,13 @@ static bool is_other_driver(const char *driver, const cJSON *class)
  * snapshot can copy it, so the new PVC would never be filled. */
 static bool has_other_driver(struct replace *replace, const cJSON *source, const cJSON *class)
 {
-    const char *name = json_path_str(source, "status", "boundVolumeSnapshotContentName", NULL);
+    const char *name = json_str(source, "status", "boundVolumeSnapshotContentName");
     CLEANUP_JSON cJSON *content = NULL;
     if (name)
         (void)ctl_get_any(replace->server, "snapshot.storage.k8s.io", "VolumeSnapshotContent", NULL, name,
                           &content, NULL);
     return is_other_driver(content
-                               ? json_path_str(content, "spec", "driver", NULL)
+                               ? json_str(content, "spec", "driver")
                                : kube_object_annotation(source, "volume.kubernetes.io/storage-provisioner"),
                            class);
 }
@@ -50,7 +50,7 @@ static bool has_other_driver(struct replace *replace, const cJSON *source, const
 static const char *source_obstacle(const struct replace *replace, const cJSON *spec, const char *kind,
                                    const cJSON *source)
 {
-    const cJSON *status = json_get(source, "status"), *template = NULL;
+    const cJSON *status = json_get(source, "status");
     if (kube_object_is_deleting(source))
         return "is being deleted";
     if (str_equal(kind, "VolumeSnapshot"))
@@ -60,7 +60,7 @@ static const char *source_obstacle(const struct replace *replace, const cJSON *s
                    : NULL;
     if (!str_equal(kind, "PersistentVolumeClaim"))
         return NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace))
+    JSON_EACH (template, replace_templates(replace))
         if (str_equal(kube_object_uid(replace_old_claim(replace, template)), kube_object_uid(source)))
             return "would be deleted by this command";
     if (!str_equal(json_str(status, "phase"), "Bound"))
@@ -74,7 +74,7 @@ static const char *source_obstacle(const struct replace *replace, const cJSON *s
 static int check_source(struct replace *replace, const cJSON *spec, const cJSON *class, struct error **err)
 {
     const cJSON *reference =
-        json_get(spec, json_str(json_get(spec, "dataSourceRef"), "name") ? "dataSourceRef" : "dataSource");
+        json_get(spec, json_str(spec, "dataSourceRef", "name") ? "dataSourceRef" : "dataSource");
     const char *kind = json_str(reference, "kind"), *name = json_str(reference, "name");
     const char *group = json_str(reference, "apiGroup"), *namespace = json_str(reference, "namespace");
     if (!kind || !name)
@@ -109,16 +109,16 @@ static const char *class_of(const cJSON *object)
 
 static bool has_selector(const cJSON *spec)
 {
-    return cJSON_GetArraySize(json_path(spec, "selector", "matchLabels", NULL)) > 0 ||
-           cJSON_GetArraySize(json_path(spec, "selector", "matchExpressions", NULL)) > 0;
+    return cJSON_GetArraySize(json_get(spec, "selector", "matchLabels")) > 0 ||
+           cJSON_GetArraySize(json_get(spec, "selector", "matchExpressions")) > 0;
 }
 
 /* A PersistentVolume that was just created is still Pending, and is about to be Available, so it counts
  * too. */
 static bool is_free(const cJSON *volume)
 {
-    const char *phase = json_path_str(volume, "status", "phase", NULL);
-    return (str_equal(phase, "Available") || str_equal(phase, "Pending")) && !kube_object_is_deleting(volume);
+    const char *phase = json_str(volume, "status", "phase");
+    return (IS_ONE_OF(phase, "Available", "Pending")) && !kube_object_is_deleting(volume);
 }
 
 static bool is_same_kind_of_storage(const cJSON *claim, const cJSON *volume)
@@ -131,20 +131,20 @@ static bool is_same_kind_of_storage(const cJSON *claim, const cJSON *volume)
 
 static bool may_bind(const cJSON *claim, const cJSON *volume)
 {
-    const cJSON *spec = json_get(claim, "spec"), *offer = json_get(volume, "spec"), *mode = NULL;
+    const cJSON *spec = json_get(claim, "spec"), *offer = json_get(volume, "spec");
     const cJSON *reserved = json_get(offer, "claimRef");
     if (reserved && !(str_equal(json_str(reserved, "name"), kube_object_name(claim)) &&
                       str_equal(json_str(reserved, "namespace"), kube_object_namespace(claim))))
         return false;
-    cJSON_ArrayForEach (mode, json_get(spec, "accessModes"))
+    JSON_EACH (mode, json_get(spec, "accessModes"))
         if (!json_has_str(json_get(offer, "accessModes"), cJSON_GetStringValue(mode)))
             return false;
     if (!is_free(volume) || !is_same_kind_of_storage(claim, volume))
         return false;
-    if (replacement_compare_sizes(json_path(offer, "capacity", "storage", NULL), request_of(spec)) < 0)
+    if (replacement_compare_sizes(json_get(offer, "capacity", "storage"), request_of(spec)) < 0)
         return false;
     return !has_selector(spec) ||
-           selector_matches(json_get(spec, "selector"), json_path(volume, "metadata", "labels", NULL));
+           selector_matches(json_get(spec, "selector"), json_get(volume, "metadata", "labels"));
 }
 
 /* 1 if an Available PersistentVolume suits the PVC, 0 if none does, and negative if that is unknown. Each
@@ -154,8 +154,7 @@ static int take_free_volume(struct ctl_server *server, const cJSON *claim, cJSON
     CLEANUP_JSON cJSON *volumes = NULL;
     int r = ctl_list(server, replace_core_resource("PersistentVolume", "persistentvolumes"), NULL, NULL,
                      "PersistentVolumes", &volumes, NULL);
-    const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, volumes) {
+    JSON_EACH (volume, volumes) {
         if (!kube_object_name(volume) || json_has_str(taken, kube_object_name(volume)) ||
             !may_bind(claim, volume))
             continue;

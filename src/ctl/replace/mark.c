@@ -36,8 +36,7 @@ cJSON *replace_mark_read(const cJSON *neoset, const char *pod)
 cJSON *replace_marked_pods(const cJSON *neoset, const char *name)
 {
     cJSON *pods = json_new_array();
-    const cJSON *annotation = NULL;
-    cJSON_ArrayForEach (annotation, json_path(neoset, "metadata", "annotations", NULL)) {
+    JSON_EACH (annotation, json_get(neoset, "metadata", "annotations")) {
         if (!str_starts_with(annotation->string, KEY_PREFIX))
             continue;
         CLEANUP_FREE char *pod =

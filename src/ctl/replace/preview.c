@@ -14,10 +14,7 @@
 
 void replace_say(struct replace *replace, const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    CLEANUP_FREE char *line = xvasprintf(format, arguments);
-    va_end(arguments);
+    CLEANUP_FREE char *line = FORMAT_ARGUMENTS(format);
     (void)buf_addf(&replace->said, "%s\n", line);
     if (replace->is_quiet)
         return;
@@ -47,7 +44,7 @@ int replace_try_eviction(struct replace *replace, const cJSON *pod, struct error
 
 static void say_deletion(struct replace *replace, const cJSON *claim)
 {
-    const char *name = json_path_str(claim, "spec", "volumeName", NULL);
+    const char *name = json_str(claim, "spec", "volumeName");
     CLEANUP_FREE char *has = replacement_describe_claim(claim);
     replace_say(replace, "  delete   PVC %s (%s)%s", kube_object_name(claim), has,
                 kube_object_is_deleting(claim) ? ", which is terminating already" : "");
@@ -59,7 +56,7 @@ static void say_deletion(struct replace *replace, const cJSON *claim)
         kube_path(replace_core_resource("PersistentVolume", "persistentvolumes"), NULL, name, NULL);
     CLEANUP_JSON cJSON *volume = NULL;
     (void)ctl_get(replace->server, path, "the PersistentVolume", &volume, NULL);
-    const char *policy = json_path_str(volume, "spec", "persistentVolumeReclaimPolicy", NULL);
+    const char *policy = json_str(volume, "spec", "persistentVolumeReclaimPolicy");
     if (!policy)
         replace_say(replace, "           volume %s cannot be read: assume that its data is destroyed", name);
     else
@@ -96,7 +93,7 @@ static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *cla
     /* If a quota has rejected the dry run, it does not show which default class the PVC would get. The old
      * PVC's class is then assumed. */
     cJSON *checked = created ? created : claim;
-    const char *class = json_path_str(old, "spec", "storageClassName", NULL);
+    const char *class = json_str(old, "spec", "storageClassName");
     if (!created && class)
         json_set_str(json_get(checked, "spec"), "storageClassName", class);
     json_set_str(json_get(checked, "metadata"), "name", name);
@@ -133,8 +130,7 @@ static int check_new_objects(struct replace *replace, struct error **err)
     struct cached_set *set = cached_set_make(pool, replace->object);
     CLEANUP_JSON cJSON *taken = json_new_array();
     int r = 0;
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace)) {
+    JSON_EACH (template, replace_templates(replace)) {
         const cJSON *old = replace_old_claim(replace, template);
         int ordinal = -1;
         const struct claim_template *cached =
@@ -166,7 +162,7 @@ int replace_preview(struct replace *replace, struct error **err)
                         replace->pod);
         else
             replace_say(replace, "  evict    pod %s from node %s", replace->pod,
-                        json_path_str(pod, "spec", "nodeName", NULL));
+                        json_str(pod, "spec", "nodeName"));
         CLEANUP_ERROR struct error *own = NULL;
         /* A blocked eviction is refused only while a PVC is left to delete. After that, the command waits for
          * the PodDisruptionBudget, whose disruption a killed run's eviction may have used up. The API server
@@ -176,7 +172,7 @@ int replace_preview(struct replace *replace, struct error **err)
             return error_set(err, strstr(error_text(own), "PodDisruptionBudget") ? ERROR_REFUSED : own->code,
                              "the dry run of the eviction failed: %s", error_text(own));
     }
-    const cJSON *hook = json_path(replace->object, "spec", "hooks", "afterUpdate", NULL);
+    const cJSON *hook = json_get(replace->object, "spec", "hooks", "afterUpdate");
     if (r == 0 && !json_bool_or(hook, "afterReplacement", false))
         replace_say(replace, "  warning  Ready does not show that the other pods have caught up. Check that "
                              "yourself, or set hooks.afterUpdate.afterReplacement");

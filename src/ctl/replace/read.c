@@ -28,7 +28,7 @@ void replace_forget(struct replace *replace)
 
 static const char *node_of(const cJSON *pod)
 {
-    const char *node = json_path_str(pod, "spec", "nodeName", NULL);
+    const char *node = json_str(pod, "spec", "nodeName");
     return node && *node ? node : NULL;
 }
 
@@ -77,7 +77,7 @@ int replace_read(struct replace *replace, struct error **err)
 
 const cJSON *replace_templates(const struct replace *replace)
 {
-    return json_path(replace->object, "spec", "volumeClaimTemplates", NULL);
+    return json_get(replace->object, "spec", "volumeClaimTemplates");
 }
 
 static const cJSON *find_claim(const struct replace *replace, const cJSON *template)
@@ -94,8 +94,7 @@ const cJSON *replace_old_claim(const struct replace *replace, const cJSON *templ
 
 const cJSON *replace_claim_to_delete(const struct replace *replace)
 {
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace)) {
+    JSON_EACH (template, replace_templates(replace)) {
         const cJSON *claim = replace_old_claim(replace, template);
         if (claim && !kube_object_is_deleting(claim))
             return claim;
@@ -105,8 +104,8 @@ const cJSON *replace_claim_to_delete(const struct replace *replace)
 
 const cJSON *replace_pod_to_evict(const struct replace *replace)
 {
-    const cJSON *pod = kube_object_find(replace->pods, replace->pod), *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace))
+    const cJSON *pod = kube_object_find(replace->pods, replace->pod);
+    JSON_EACH (template, replace_templates(replace))
         if (replace_old_claim(replace, template) && node_of(pod) && !kube_object_is_deleting(pod))
             return pod;
     return NULL;
@@ -115,12 +114,12 @@ const cJSON *replace_pod_to_evict(const struct replace *replace)
 static const struct ctl_unfinished *find_in_journals(const struct replace *replace,
                                                      const struct ctl_journals *journals)
 {
-    for (size_t i = 0; i < journals->count; i++) {
-        const struct journal_operation_record *record = journals->items[i].record;
+    EACH (journal, journals->items, journals->count) {
+        const struct journal_operation_record *record = journal->record;
         /* The NeoSet's UID tells it from an earlier one of the same name. */
-        if (journals->items[i].is_here && str_equal(record->kind, "replace") &&
+        if (journal->is_here && str_equal(record->kind, "replace") &&
             str_equal(record->go_to, replace->pod) && replace_uids_list(record->come_from, replace->object))
-            return &journals->items[i];
+            return journal;
     }
     return NULL;
 }
@@ -154,8 +153,7 @@ static bool needs_replacing_again(const struct replace *replace, const cJSON *un
 cJSON *replace_operation_detail(const struct replace *replace)
 {
     cJSON *detail = json_new_object(), *templates = json_add_object(detail, HISTORY_TEMPLATES);
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace)) {
+    JSON_EACH (template, replace_templates(replace)) {
         CLEANUP_FREE char *text = replacement_describe_claim(template);
         json_set_str(templates, kube_object_name(template) ?: "", text);
     }
@@ -170,8 +168,7 @@ int replace_find_old_uids(struct replace *replace, bool may_resume, struct error
     struct buf uids = BUF_INIT(SIZE_MAX);
     buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
     bool is_stale = false;
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace)) {
+    JSON_EACH (template, replace_templates(replace)) {
         const cJSON *claim = find_claim(replace, template);
         if (kube_object_uid(claim))
             buf_addf(&uids, " %s", kube_object_uid(claim));

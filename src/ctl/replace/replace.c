@@ -183,9 +183,9 @@ static int evict(struct replace *replace, const cJSON *checked, struct error **e
     }
     /* The checks saw an older version of the pod. A failover since then would show in its labels, so they
      * still hold if the UID and the labels are the same. */
-    bool is_checked = str_equal(kube_object_uid(pod), kube_object_uid(checked)) &&
-                      json_equal(json_path(pod, "metadata", "labels", NULL),
-                                 json_path(checked, "metadata", "labels", NULL));
+    bool is_checked =
+        str_equal(kube_object_uid(pod), kube_object_uid(checked)) &&
+        json_equal(json_get(pod, "metadata", "labels"), json_get(checked, "metadata", "labels"));
     /* A PodDisruptionBudget can forbid the eviction of a pod that it counts as down already, so that pod is
      * deleted. A failed deletion uses up no disruption, so it can require the version that was checked. */
     enum step_kind kind = replacement_counts_as_down(&replace->seen) ? STEP_DELETE : STEP_EVICT;
@@ -199,8 +199,7 @@ static int settle(struct replace *replace, struct error **err)
     int r = ctl_session_settle(&replace->session, &(struct kube_ref){KUBE_POD, namespace, replace->pod}, err);
     if (r == 0)
         r = ctl_session_settle(&replace->session, &replace->session.object, err);
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace)) {
+    JSON_EACH (template, replace_templates(replace)) {
         CLEANUP_FREE char *name = replacement_claim_name(template, replace->pod);
         if (r == 0)
             r = ctl_session_settle(&replace->session, &(struct kube_ref){KUBE_CLAIM, namespace, name}, err);
@@ -212,8 +211,7 @@ static int settle(struct replace *replace, struct error **err)
 
 static const cJSON *first_old_claim(const struct replace *replace)
 {
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace))
+    JSON_EACH (template, replace_templates(replace))
         if (replace_old_claim(replace, template))
             return replace_old_claim(replace, template);
     return NULL;
@@ -288,11 +286,8 @@ static int drive(struct replace *replace, struct error **err)
 
 static bool has_terminating_claim(const struct replace *replace)
 {
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, replace_templates(replace))
-        if (kube_object_is_deleting(replace_old_claim(replace, template)))
-            return true;
-    return false;
+    return JSON_ANY(template, replace_templates(replace),
+                    kube_object_is_deleting(replace_old_claim(replace, template)));
 }
 
 /* The steps would otherwise join an unfinished operation that lists other PVCs. */

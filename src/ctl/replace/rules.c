@@ -11,7 +11,7 @@
 
 static const cJSON *templates_of(const cJSON *object)
 {
-    return json_path(object, "spec", "volumeClaimTemplates", NULL);
+    return json_get(object, "spec", "volumeClaimTemplates");
 }
 
 char *replacement_claim_name(const cJSON *template, const char *pod)
@@ -31,12 +31,12 @@ static const cJSON *find_claim(const cJSON *claims, const cJSON *template, const
 static const char *class_of(const cJSON *claim)
 {
     const char *annotated = kube_object_annotation(claim, "volume.beta.kubernetes.io/storage-class");
-    return annotated ? annotated : json_path_str(claim, "spec", "storageClassName", NULL);
+    return annotated ? annotated : json_str(claim, "spec", "storageClassName");
 }
 
 static const cJSON *request_of(const cJSON *claim)
 {
-    return json_path(claim, "spec", "resources", "requests", "storage", NULL);
+    return json_get(claim, "spec", "resources", "requests", "storage");
 }
 
 char *replacement_describe_claim(const cJSON *claim)
@@ -71,8 +71,7 @@ bool replacement_inherit_sizes(cJSON *object)
         return false;
     const char *adopted = kube_object_annotation(object, EARLIER_ADOPTED_ANNOTATION);
     bool inherits = false, stays_below = false;
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(object)) {
+    JSON_EACH (template, templates_of(object)) {
         const char *name = kube_object_name(template);
         const cJSON *accepted = json_path(object, "status", "acceptedStorage", name, NULL);
         struct quantity value;
@@ -80,7 +79,7 @@ bool replacement_inherit_sizes(cJSON *object)
         (void)quantity_read(request_of(template), &value, &request, NULL);
         CLEANUP_FREE char *size = inherited_size(adopted, name, request, cJSON_GetStringValue(accepted));
         if (size)
-            json_set_str(json_path(template, "spec", "resources", "requests", NULL), "storage", size);
+            json_set_str(json_get(template, "spec", "resources", "requests"), "storage", size);
         inherits |= size != NULL;
         stays_below |= replacement_compare_sizes(request_of(template), accepted) < 0;
     }
@@ -99,7 +98,7 @@ static bool is_large_enough(const cJSON *claim, const cJSON *template)
 {
     return !class_differs(claim, template) &&
            replacement_compare_sizes(request_of(claim), request_of(template)) < 0 &&
-           replacement_compare_sizes(json_path(claim, "status", "capacity", "storage", NULL),
+           replacement_compare_sizes(json_get(claim, "status", "capacity", "storage"),
                                      request_of(template)) >= 0;
 }
 
@@ -115,7 +114,7 @@ static bool would_shrink(const struct set_view *set, const cJSON *claim, const c
 bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template,
                         const char *earlier)
 {
-    if (!json_path_str(claim, "spec", "volumeName", NULL))
+    if (!json_str(claim, "spec", "volumeName"))
         return replacement_claim_differs(claim, template);
     CLEANUP_FREE char *current = replacement_describe_claim(template);
     bool is_lowered = earlier && set->spec.new_volumes_may_be_smaller &&
@@ -143,7 +142,7 @@ static const char *pod_of_claim(const struct set_view *set, const cJSON *claim, 
 
 static const char *attributes_of(const cJSON *claim)
 {
-    const char *name = json_path_str(claim, "spec", "volumeAttributesClassName", NULL);
+    const char *name = json_str(claim, "spec", "volumeAttributesClassName");
     return name && *name ? name : NULL;
 }
 
@@ -160,7 +159,7 @@ static char *describe_difference(const cJSON *claim, bool with_attributes)
 static void add_attributes_advice(cJSON *item, const struct set_view *set, const cJSON *claim,
                                   const char *wanted)
 {
-    if (str_equal(json_path_str(claim, "status", "phase", NULL), "Pending")) {
+    if (str_equal(json_str(claim, "status", "phase"), "Pending")) {
         json_add_str(item, "advice",
                      "it is Pending, and cannot be patched until it is Bound. If it cannot get a volume, "
                      "delete it to have it recreated");
@@ -184,9 +183,8 @@ cJSON *replacement_differences(const struct set_view *set, const cJSON *object, 
     CLEANUP_JSON cJSON *effective = json_copy(object);
     (void)replacement_inherit_sizes(effective);
     cJSON *differences = json_new_array();
-    const cJSON *claim = NULL, *template = NULL;
-    cJSON_ArrayForEach (claim, claims) {
-        cJSON_ArrayForEach (template, templates_of(effective)) {
+    JSON_EACH (claim, claims) {
+        JSON_EACH (template, templates_of(effective)) {
             const char *pod = pod_of_claim(set, claim, template), *attributes = attributes_of(template);
             if (!pod)
                 continue;
@@ -224,7 +222,7 @@ static const cJSON *find_pod(const struct replacement *replacement, const char *
 
 static const char *node_of(const cJSON *pod)
 {
-    const char *node = json_path_str(pod, "spec", "nodeName", NULL);
+    const char *node = json_str(pod, "spec", "nodeName");
     return node && *node ? node : NULL;
 }
 
@@ -237,11 +235,8 @@ static int ordinal_of(const char *pod)
 
 static bool mounts(const cJSON *pod, const char *claim)
 {
-    const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, json_path(pod, "spec", "volumes", NULL))
-        if (str_equal(json_path_str(volume, "persistentVolumeClaim", "claimName", NULL), claim))
-            return true;
-    return false;
+    return JSON_ANY(volume, json_get(pod, "spec", "volumes"),
+                    str_equal(json_str(volume, "persistentVolumeClaim", "claimName"), claim));
 }
 
 static const struct standing *standing_of(const struct replacement *replacement)
@@ -267,7 +262,7 @@ const char *replacement_unavailable(const struct replacement *replacement)
 static bool is_labelled_primary(const struct set_view *set, const cJSON *pod)
 {
     return pod && set->spec.has_primary &&
-           selector_matches(set->primary_selector, json_path(pod, "metadata", "labels", NULL));
+           selector_matches(set->primary_selector, json_get(pod, "metadata", "labels"));
 }
 
 static bool is_on_lost_node(const struct replacement *replacement, const cJSON *pod)
@@ -354,15 +349,14 @@ static char *refuse_pod(const struct replacement *replacement)
 static char *refuse_other_claims(const struct replacement *replacement)
 {
     const struct set_view *set = replacement->set;
-    const cJSON *template = NULL, *claim = NULL;
-    cJSON_ArrayForEach (claim, replacement->claims) {
-        cJSON_ArrayForEach (template, templates_of(replacement->object)) {
+    JSON_EACH (claim, replacement->claims) {
+        JSON_EACH (template, templates_of(replacement->object)) {
             const char *pod = pod_of_claim(set, claim, template);
             if (!pod || str_equal(pod, replacement->name))
                 continue;
             /* The pod of a Lost PVC may still be Ready, and would count as a copy of the data. If it is down,
              * refuse_others() takes care of it. */
-            if (str_equal(json_path_str(claim, "status", "phase", NULL), "Lost") &&
+            if (str_equal(json_str(claim, "status", "phase"), "Lost") &&
                 !standings_find(replacement->standings, ordinal_of(pod))->unavailable)
                 return xasprintf(
                     "the PVC %s has lost its volume, so %s holds no copy of the data. Replace that pod first",
@@ -442,23 +436,21 @@ static char *refuse_others(const struct replacement *replacement)
 static char *refuse_claim(const struct replacement *replacement, const cJSON *claim)
 {
     const char *name = kube_object_name(claim);
-    const cJSON *pod = find_pod(replacement, replacement->name), *other = NULL, *owner = NULL;
+    const cJSON *pod = find_pod(replacement, replacement->name);
     if (pod && !mounts(pod, name))
         return xasprintf("it does not mount the PVC %s, so its data is elsewhere", name);
-    cJSON_ArrayForEach (other, replacement->pods)
+    JSON_EACH (other, replacement->pods)
         if (other != pod && mounts(other, name))
             return xasprintf("the pod %s mounts the PVC %s too. Remove that pod first",
                              kube_object_name(other), name);
-    cJSON_ArrayForEach (owner, json_path(claim, "metadata", "ownerReferences", NULL)) {
+    JSON_EACH (owner, json_get(claim, "metadata", "ownerReferences")) {
         const char *kind = json_str(owner, "kind");
         if (!str_equal(json_str(owner, "uid"), replacement->set->uid) &&
-            (json_bool_or(owner, "controller", false) || str_equal(kind, "NeoSet") ||
-             str_equal(kind, "StatefulSet")))
+            (json_bool_or(owner, "controller", false) || IS_ONE_OF(kind, "NeoSet", "StatefulSet")))
             return xasprintf("the PVC %s belongs to %s %s", name, kind, json_str(owner, "name"));
     }
-    const cJSON *labels = json_path(replacement->object, "spec", "selector", "matchLabels", NULL);
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, labels)
+    const cJSON *labels = json_get(replacement->object, "spec", "selector", "matchLabels");
+    JSON_EACH (label, labels)
         if (cJSON_IsString(label) &&
             !str_equal(json_path_str(claim, "metadata", "labels", label->string, NULL), label->valuestring))
             return xasprintf("the PVC %s lacks the NeoSet's labels, so it may be another workload's. If it "
@@ -484,9 +476,8 @@ static char *refuse_smaller(const struct replacement *replacement, const cJSON *
 
 static char *refuse_claims(const struct replacement *replacement)
 {
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(replacement->object)) {
-        const char *volume = json_path_str(template, "spec", "volumeName", NULL);
+    JSON_EACH (template, templates_of(replacement->object)) {
+        const char *volume = json_str(template, "spec", "volumeName");
         if (volume && *volume)
             return xasprintf("claim template %s names the PersistentVolume %s, so no new PVC could be bound",
                              kube_object_name(template), volume);
@@ -517,12 +508,12 @@ char *replacement_refusal(const struct replacement *replacement)
  * every pod. */
 static cJSON *find_budget(const cJSON *budgets, const cJSON *pod)
 {
-    cJSON *budget = NULL, *found = NULL;
-    cJSON_ArrayForEach (budget, budgets) {
-        const cJSON *selector = json_path(budget, "spec", "selector", NULL);
+    cJSON *found = NULL;
+    JSON_EACH_MUTABLE (budget, budgets) {
+        const cJSON *selector = json_get(budget, "spec", "selector");
         bool is_empty = selector && cJSON_GetArraySize(json_get(selector, "matchLabels")) == 0 &&
                         cJSON_GetArraySize(json_get(selector, "matchExpressions")) == 0;
-        if (!is_empty && !selector_matches(selector, json_path(pod, "metadata", "labels", NULL)))
+        if (!is_empty && !selector_matches(selector, json_get(pod, "metadata", "labels")))
             continue;
         if (found)
             return NULL;

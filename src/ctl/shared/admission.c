@@ -87,8 +87,8 @@ void ctl_note_denial(cJSON *denials, const struct kube_answer *response)
  * the longest match wins. */
 static const char *find_denial(const cJSON *denials, const char *text)
 {
-    const cJSON *denial = NULL, *found = NULL;
-    cJSON_ArrayForEach (denial, denials)
+    const cJSON *found = NULL;
+    JSON_EACH (denial, denials)
         if (strstr(text, denial->string) && (!found || strlen(denial->string) > strlen(found->string)))
             found = denial;
     return found ? found->valuestring : NULL;
@@ -96,10 +96,10 @@ static const char *find_denial(const cJSON *denials, const char *text)
 
 void ctl_quote_denials(const cJSON *denials, struct forecast *forecast)
 {
-    for (size_t i = 0; i < forecast->count; i++) {
-        const char *message = find_denial(denials, forecast->rows[i].why);
+    EACH_MUTABLE (row, forecast->rows, forecast->count) {
+        const char *message = find_denial(denials, row->why);
         if (message)
-            forecast_note(&forecast->rows[i], "the policy says: %s", message);
+            forecast_note(row, "the policy says: %s", message);
     }
 }
 
@@ -154,8 +154,8 @@ static void repeat_checks(struct repetition *repetition, const cJSON *object, co
     CLEANUP_FORECAST struct forecast forecast = {0};
     forecast_neoset_volumes(&input, &forecast);
     forecast_neoset_pods(&input, &forecast);
-    for (size_t i = 0; i < forecast.count; i++) {
-        const char *message = find_denial(repetition->denials, forecast.rows[i].why);
+    EACH (row, forecast.rows, forecast.count) {
+        const char *message = find_denial(repetition->denials, row->why);
         if (message && !json_has_str(repetition->sentences, message))
             json_append_str(repetition->sentences, message);
     }
@@ -188,18 +188,18 @@ static void repeat_creates(struct repetition *repetition, const cJSON *object, c
     struct intern *pool = intern_make();
     struct cached_set *set = cached_set_make(pool, object);
     if (set && !set->problem) {
-        const char *revision = json_path_str(object, "status", "updateRevision", NULL);
+        const char *revision = json_str(object, "status", "updateRevision");
         CLEANUP_JSON cJSON *pod =
             body_pod(set, set->template_text, revision ? revision : set->name, set->spec.start, NULL);
         add_verdict(repetition, ctl_try_pod(&repetition->session, pod));
-        for (size_t i = 0; i < set->claim_template_count; i++) {
-            CLEANUP_JSON cJSON *claim = body_claim(set, &set->claim_templates[i], set->spec.start);
+        EACH (claim_template, set->claim_templates, set->claim_template_count) {
+            CLEANUP_JSON cJSON *claim = body_claim(set, claim_template, set->spec.start);
             add_verdict(repetition, try_create(&repetition->session, KUBE_CLAIM, claim));
         }
         for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
             if (set->hooks[kind].template_text)
                 add_verdict(repetition, ctl_try_hook(&repetition->session, set, kind));
-        const char *node = json_path_str(cJSON_GetArrayItem(pods, 0), "spec", "nodeName", NULL);
+        const char *node = json_str(cJSON_GetArrayItem(pods, 0), "spec", "nodeName");
         if (node && !repetition->sentences->child)
             repeat_prefetch(repetition, set, node);
     }

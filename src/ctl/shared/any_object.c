@@ -8,14 +8,13 @@ int ctl_get_any(struct ctl_server *server, const char *group, const char *kind, 
     CLEANUP_FREE char *path = *group ? xasprintf("/apis/%s", group) : xstrdup("/api");
     CLEANUP_JSON cJSON *versions = NULL, *resources = NULL;
     int r = *group ? ctl_get(server, path, what, &versions, err) : 0;
-    const char *version = json_path_str(versions, "preferredVersion", "version", NULL) ?: "v1";
+    const char *version = json_str(versions, "preferredVersion", "version") ?: "v1";
     CLEANUP_FREE char *base = xasprintf("%s/%s", path, version);
     if (r == 0)
         r = ctl_get(server, base, what, &resources, err);
     struct kube_resource_info info = {
         .kind = kind, .group = group, .version = version, .namespaced = namespace != NULL};
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_get(resources, "resources"))
+    JSON_EACH (resource, json_get(resources, "resources"))
         if (!info.plural && str_equal(json_str(resource, "kind"), kind))
             info.plural = json_str(resource, "name");
     enum kube_resource found = KUBE_POD;

@@ -85,7 +85,7 @@ static bool take_begin(void *context, const struct journal_entry *begin)
         (void)json_parse(begin->detail, strlen(begin->detail), &evidence->detail, NULL);
     /* The `begin` of a resize or a replacement has its object's UID somewhere in its detail, and there may be
      * no step with that UID yet. UIDs are matched as substrings, so the whole detail can stand for it. */
-    if (str_equal(begin->action, "resize") || str_equal(begin->action, "replace"))
+    if (IS_ONE_OF(begin->action, "resize", "replace"))
         add_uid(evidence, begin, begin->detail);
     return false;
 }
@@ -128,8 +128,7 @@ int ctl_cluster_matches(struct ctl_server *server, const struct ctl_evidence *ev
     int r = namespace ? get_namespace_uid(server, namespace, &uid, err) : 0;
     if (r < 0 || uid)
         return r < 0 ? r : str_equal(uid, json_str(evidence->cluster, "uid"));
-    const cJSON *known = NULL;
-    cJSON_ArrayForEach (known, evidence->uids) {
+    JSON_EACH (known, evidence->uids) {
         CLEANUP_FREE char *live = NULL;
         r = get_uid(server, known->string, &live, err);
         if (r < 0 || (live && strstr(known->valuestring, live)))

@@ -63,9 +63,8 @@ static int check_value(const cJSON *value, const cJSON *schema, const cJSON *met
     if (wanted && !cJSON_IsNull(value) && !strstr(wanted, type_text(value)))
         return error_set(err, ERROR_INVALID, "%s must be %s, not %s: %s", path, wanted, type_text(value),
                          remedy(value, wanted));
-    const cJSON *member = NULL;
     size_t position = 0;
-    cJSON_ArrayForEach (member, value) {
+    JSON_EACH (member, value) {
         const char *key = cJSON_IsObject(value) ? member->string : NULL;
         CLEANUP_FREE char *below = key ? xasprintf("%s%s%.100s", path, *path ? "." : "", key)
                                        : xasprintf("%s[%zu]", path, position++);
@@ -88,8 +87,8 @@ int ctl_crd_check_patch(const cJSON *patch, struct error **err)
 {
     CLEANUP_JSON cJSON *neoset = NULL;
     ENSURE(yaml_parse_one(crds, strlen(crds), "the CRDs", &neoset, NULL) == 0);
-    const cJSON *version = cJSON_GetArrayItem(json_path(neoset, "spec", "versions", NULL), 0);
-    const cJSON *schema = json_path(version, "schema", "openAPIV3Schema", NULL);
+    const cJSON *version = cJSON_GetArrayItem(json_get(neoset, "spec", "versions"), 0);
+    const cJSON *schema = json_get(version, "schema", "openAPIV3Schema");
     const cJSON *metadata = property(property(property(schema, "spec"), "template"), "metadata");
     ENSURE(metadata);
     return check_value(patch, schema, metadata, "", err);
@@ -104,11 +103,7 @@ static bool has_message(const cJSON *node, const char *message, const char *quot
     const char *expression = json_str(node, "messageExpression");
     if (str_equal(json_str(node, "message"), message) || (expression && strstr(expression, quoted)))
         return true;
-    const cJSON *child = NULL;
-    cJSON_ArrayForEach (child, node)
-        if (has_message(child, message, quoted))
-            return true;
-    return false;
+    return JSON_ANY(child, node, has_message(child, message, quoted));
 }
 
 /* The end of a rejection's cause that is the message of one of the CRD's rules, or NULL. A cause reads
@@ -127,12 +122,12 @@ static const char *find_message(const struct yaml_documents *definitions, const 
 
 char *ctl_crd_rule_messages(const cJSON *status)
 {
-    const cJSON *causes = json_path(status, "details", "causes", NULL), *cause = NULL;
+    const cJSON *causes = json_get(status, "details", "causes");
     struct yaml_documents definitions = {0};
     struct buf text = BUF_INIT(SIZE_MAX);
     if (causes)
         ENSURE(yaml_parse(crds, strlen(crds), "the CRDs", &definitions, NULL) == 0);
-    cJSON_ArrayForEach (cause, causes) {
+    JSON_EACH (cause, causes) {
         const char *message = find_message(&definitions, json_str(cause, "message"));
         if (message)
             buf_addf(&text, "; %s", message);

@@ -39,15 +39,15 @@ static void print_check(struct buf *text, const cJSON *set)
 void helm_check_print_missing(struct buf *text, const struct manifests *manifests)
 {
     CLEANUP_JSON_INDEX struct json_index checks = {0};
-    for (size_t i = 0; i < manifests->count; i++) {
-        const cJSON *object = manifests->items[i].object;
+    EACH (manifest, manifests->items, manifests->count) {
+        const cJSON *object = manifest->object;
         if (helm_check_is(object))
             json_index_add(&checks, object, "%s/%s", kube_object_namespace(object) ?: "",
                            kube_object_label(object, CHECK_LABEL));
     }
-    for (size_t i = 0; i < manifests->count; i++) {
-        const cJSON *set = manifests->items[i].object;
-        if (is_neoset_from_helm(&manifests->items[i]) &&
+    EACH (manifest, manifests->items, manifests->count) {
+        const cJSON *set = manifest->object;
+        if (is_neoset_from_helm(manifest) &&
             json_index_find(&checks, "%s/%s", kube_object_namespace(set) ?: "", kube_object_name(set))
                     .count == 0)
             print_check(text, set);

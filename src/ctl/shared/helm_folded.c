@@ -142,8 +142,7 @@ void helm_folded_repair(struct buf *text)
     struct folded_values values = find_helms_values(at);
     struct buf repaired = BUF_INIT(text->max);
     size_t line = 0;
-    for (size_t i = 0; i < values.count; i++) {
-        const struct folded_value *value = &values.items[i];
+    EACH (value, values.items, values.count) {
         if (value->end_line == value->line) /* the text ends after the > */
             break;
         const char *header = skip_lines(at, value->line - line);

@@ -49,8 +49,8 @@ static bool outranks(const cJSON *secret, const cJSON *other)
 
 const cJSON *helm_record_current(const cJSON *secrets)
 {
-    const cJSON *current = NULL, *secret = NULL;
-    cJSON_ArrayForEach (secret, secrets)
+    const cJSON *current = NULL;
+    JSON_EACH (secret, secrets)
         if (!current || outranks(secret, current))
             current = secret;
     return current;
@@ -58,8 +58,8 @@ const cJSON *helm_record_current(const cJSON *secrets)
 
 bool helm_record_is_pending(const cJSON *secrets)
 {
-    const cJSON *newest = NULL, *secret = NULL;
-    cJSON_ArrayForEach (secret, secrets)
+    const cJSON *newest = NULL;
+    JSON_EACH (secret, secrets)
         if (!newest || helm_record_revision(secret) > helm_record_revision(newest))
             newest = secret;
     return str_starts_with(kube_object_label(newest, "status"), "pending-");
@@ -84,7 +84,7 @@ static bool gunzip(void *bytes, size_t length, struct buf *text)
 
 cJSON *helm_record_decode(const cJSON *secret)
 {
-    const char *data = json_path_str(secret, "data", "release", NULL);
+    const char *data = json_str(secret, "data", "release");
     CLEANUP_FREE char *encoded = NULL;
     if (!data || kube_base64_decode(data, "the release", &encoded, NULL) < 0)
         return NULL;

@@ -6,20 +6,14 @@
 
 static bool is_image_of_container(const cJSON *template, const char *image)
 {
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_path(template, "spec", "containers", NULL))
-        if (image && str_equal(json_str(container, "image"), image))
-            return true;
-    return false;
+    return JSON_ANY(container, json_get(template, "spec", "containers"),
+                    image && str_equal(json_str(container, "image"), image));
 }
 
 static bool has_foreign_gate(const cJSON *template)
 {
-    const cJSON *gate = NULL;
-    cJSON_ArrayForEach (gate, json_path(template, "spec", "readinessGates", NULL))
-        if (!str_equal(json_str(gate, "conditionType"), NEOSET_GATE))
-            return true;
-    return false;
+    return JSON_ANY(gate, json_get(template, "spec", "readinessGates"),
+                    !str_equal(json_str(gate, "conditionType"), NEOSET_GATE));
 }
 
 /* Asks the planner's rules what a new tag of the image would do to a pod that has the readiness gate. The tag
@@ -30,9 +24,8 @@ static bool new_tag_recreates(const struct neoset_spec *spec, const cJSON *templ
     static const char *const lists[] = {"containers", "initContainers"};
     CLEANUP_JSON cJSON *next = json_copy(template);
     CLEANUP_FREE char *next_image = xasprintf("%s-next", image);
-    cJSON *container = NULL;
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
-        cJSON_ArrayForEach (container, json_path(next, "spec", lists[i], NULL))
+        JSON_EACH_MUTABLE (container, json_get(next, "spec", lists[i]))
             if (only ? str_equal(json_str(container, "name"), only)
                      : str_equal(json_str(container, "image"), image))
                 json_set_str(container, "image", next_image);
@@ -54,8 +47,7 @@ static bool new_tag_recreates(const struct neoset_spec *spec, const cJSON *templ
 static bool keeping_results_helps(const struct neoset_spec *spec, const cJSON *template, const char *image)
 {
     struct neoset_spec keeping = *spec;
-    const cJSON *init = NULL;
-    cJSON_ArrayForEach (init, json_path(template, "spec", "initContainers", NULL)) {
+    JSON_EACH (init, json_get(template, "spec", "initContainers")) {
         const char *name = json_str(init, "name");
         if (name && !template_init_may_write_config(template, name))
             (void)in_place_keep_init(&keeping.in_place, name);
@@ -70,9 +62,8 @@ char *ctl_init_image_warning(const cJSON *set)
     neoset_spec_read(json_get(set, "spec"), &spec, &problem, &bad_setting);
     if (spec.strategy == NEOSET_RECREATE || spec.strategy == NEOSET_ON_DELETE)
         return NULL;
-    const cJSON *template = json_path(set, "spec", "template", NULL);
-    const cJSON *init = NULL;
-    cJSON_ArrayForEach (init, json_path(template, "spec", "initContainers", NULL)) {
+    const cJSON *template = json_get(set, "spec", "template");
+    JSON_EACH (init, json_get(template, "spec", "initContainers")) {
         const char *name = json_str(init, "name"), *image = json_str(init, "image");
         if (!name || !is_image_of_container(template, image) ||
             !new_tag_recreates(&spec, template, image, name))

@@ -73,7 +73,7 @@ static bool note_lost_sibling(void *context, const struct journal_operation_reco
 
 static bool is_kind_of_edit(const char *kind)
 {
-    return str_equal(kind, "settings") || str_equal(kind, "undo") || str_equal(kind, "settle");
+    return IS_ONE_OF(kind, "settings", "undo", "settle");
 }
 
 /* A journal that another command is just creating can look truncated, or like a bad copy. That command holds
@@ -145,10 +145,10 @@ int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struc
 
 void ctl_journals_done(struct ctl_journals *journals)
 {
-    for (size_t i = 0; i < journals->count; i++) {
-        free(journals->items[i].record);
-        ctl_evidence_done(&journals->items[i].evidence);
-        ctl_request_done(&journals->items[i].request);
+    EACH_MUTABLE (journal, journals->items, journals->count) {
+        free(journal->record);
+        ctl_evidence_done(&journal->evidence);
+        ctl_request_done(&journal->request);
     }
     free(journals->items);
     *journals = (struct ctl_journals){0};
@@ -200,8 +200,7 @@ static enum fitness fitness_of(const struct ctl_journals *journals, int number, 
     if (is_edit && journals->is_locked[number])
         return LOCKED;
     enum fitness fitness = FREE;
-    for (size_t i = 0; i < journals->count; i++) {
-        const struct ctl_unfinished *one = &journals->items[i];
+    EACH (one, journals->items, journals->count) {
         if (one->journal != number || (!is_edit && one->is_here && one->is_edit))
             continue;
         bool is_same = str_equal(one->record->name, object->name) &&

@@ -16,12 +16,10 @@ struct listing {
     cJSON *names; /* of the resource that is being listed */
 };
 
-static void listed(void *context, cJSON *items, const struct kube_answer *answer)
+static void listed(void *context, cJSON *items, const struct kube_answer *)
 {
-    (void)answer;
     struct listing *listing = context;
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, items)
+    JSON_EACH (item, items)
         if (kube_object_name(item))
             json_append_str(listing->names, kube_object_name(item));
     json_delete(items);

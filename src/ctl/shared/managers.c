@@ -7,7 +7,7 @@
 
 static cJSON *copy_entries(const cJSON *object)
 {
-    const cJSON *entries = json_path(object, "metadata", "managedFields", NULL);
+    const cJSON *entries = json_get(object, "metadata", "managedFields");
     return cJSON_IsArray(entries) ? json_copy(entries) : json_new_array();
 }
 
@@ -35,8 +35,7 @@ static void give(cJSON *entries, const cJSON *like, const cJSON *fields, const c
 /* The fields of a server-side applier that manages spec.FIELD, or with NULL any of spec. */
 static cJSON *applied_fields(const cJSON *entries, const char *field)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries)
+    JSON_EACH (entry, entries)
         if (str_equal(json_str(entry, "operation"), "Apply") &&
             json_path(fields_of(entry), "f:spec", field, NULL))
             return fields_of(entry);
@@ -45,12 +44,12 @@ static cJSON *applied_fields(const cJSON *entries, const char *field)
 
 bool managers_spec_is_applied(const cJSON *object)
 {
-    return applied_fields(json_path(object, "metadata", "managedFields", NULL), NULL) != NULL;
+    return applied_fields(json_get(object, "metadata", "managedFields"), NULL) != NULL;
 }
 
 const cJSON *managers_deployed_fields(const cJSON *object)
 {
-    return applied_fields(json_path(object, "metadata", "managedFields", NULL), "f:selector");
+    return applied_fields(json_get(object, "metadata", "managedFields"), "f:selector");
 }
 
 /* The fields of the template that are not handed to the deploying tool, because its next apply would remove
@@ -66,8 +65,7 @@ static cJSON *lasting_fields(const cJSON *template)
     json_add_object(annotations, ".");
     json_add_object(annotations, "f:" EDIT_RESTARTED_AT);
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(template, "f:spec", lists[i], NULL))
+        JSON_EACH (container, json_get(template, "f:spec", lists[i]))
             if (container->string && !json_get(container, "."))
                 json_add_object(json_add_object(json_ensure_object(spec, lists[i]), container->string),
                                 "f:image");
@@ -83,7 +81,7 @@ cJSON *managers_after_patch(const cJSON *object)
         return NULL;
     /* An apply never removes a field that has no manager, so the template's fields that an undo brought back
      * go to the deploying tool. That is the manager of the selector, which every full manifest has. */
-    cJSON *template = json_path(ours, "f:spec", "f:template", NULL);
+    cJSON *template = json_get(ours, "f:spec", "f:template");
     cJSON *deployed = json_get(applied_fields(entries, "f:selector"), "f:spec");
     CLEANUP_JSON cJSON *lasting = lasting_fields(template);
     kube_fields_remove(template, lasting);
@@ -97,8 +95,7 @@ cJSON *managers_after_patch(const cJSON *object)
  * with its defaults, such as a probe's httpGet. */
 static void include_maps(cJSON *covered, const cJSON *all)
 {
-    cJSON *field = NULL;
-    cJSON_ArrayForEach (field, covered)
+    JSON_EACH_MUTABLE (field, covered)
         include_maps(field, json_get(all, field->string));
     if (covered && json_get(all, "."))
         json_ensure_object(covered, ".");
@@ -126,12 +123,12 @@ cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset)
     if (!entry)
         return NULL;
     CLEANUP_JSON cJSON *ours = cJSON_DetachItemViaPointer(entries, entry);
-    cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL)) {
+    cJSON_ArrayForEach (entry, json_get(statefulset, "metadata", "managedFields")) {
         CLEANUP_JSON cJSON *covered = share_of(entry, ours);
         if (!covered || str_equal(json_str(entry, "subresource"), "status"))
             continue;
-        include_maps(json_path(covered, "f:spec", "f:template", "f:spec", NULL),
-                     json_path(fields_of(ours), "f:spec", "f:template", "f:spec", NULL));
+        include_maps(json_get(covered, "f:spec", "f:template", "f:spec"),
+                     json_get(fields_of(ours), "f:spec", "f:template", "f:spec"));
         give(entries, entry, covered, json_str(ours, "apiVersion"));
     }
     return entries->child ? STEAL(entries) : NULL;
@@ -141,8 +138,7 @@ cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset)
 static void distribute(cJSON *entries, cJSON *ours, const cJSON *source)
 {
     CLEANUP_JSON cJSON *given = json_new_object();
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(source, "metadata", "managedFields", NULL)) {
+    JSON_EACH (entry, json_get(source, "metadata", "managedFields")) {
         CLEANUP_JSON cJSON *covered = share_of(entry, ours);
         bool is_ours = str_equal(json_str(entry, "manager"), CTL_FIELD_MANAGER) &&
                        str_equal(json_str(entry, "operation"), "Update");
@@ -156,14 +152,13 @@ static void distribute(cJSON *entries, cJSON *ours, const cJSON *source)
 
 cJSON *managers_after_undo(const cJSON *statefulset, const cJSON *neoset, const cJSON *adopted)
 {
-    CLEANUP_JSON cJSON *ours = json_copy(kube_fields_entry(
-        json_path(statefulset, "metadata", "managedFields", NULL), CTL_FIELD_MANAGER, "Update"));
+    CLEANUP_JSON cJSON *ours = json_copy(
+        kube_fields_entry(json_get(statefulset, "metadata", "managedFields"), CTL_FIELD_MANAGER, "Update"));
     CLEANUP_JSON cJSON *entries = json_new_array();
     /* If Helm 4 managed the resource policy annotation, the next upgrade would remove it. So it gets no
      * manager, and stays. */
     if (kube_object_annotation(statefulset, "meta.helm.sh/release-name"))
-        json_remove(json_path(fields_of(ours), "f:metadata", "f:annotations", NULL),
-                    "f:" MIGRATION_HELM_POLICY);
+        json_remove(json_get(fields_of(ours), "f:metadata", "f:annotations"), "f:" MIGRATION_HELM_POLICY);
     distribute(entries, ours, neoset);
     distribute(entries, ours, adopted);
     return entries->child ? STEAL(entries) : NULL;
@@ -171,7 +166,7 @@ cJSON *managers_after_undo(const cJSON *statefulset, const cJSON *neoset, const 
 
 cJSON *managers_other_tool(const cJSON *object)
 {
-    const cJSON *entries = json_path(object, "metadata", "managedFields", NULL);
+    const cJSON *entries = json_get(object, "metadata", "managedFields");
     const cJSON *tool = kube_fields_entry(entries, "helm", "Apply");
     if (!tool)
         tool = kube_fields_entry(entries, "kubectl", "Apply");

@@ -35,10 +35,10 @@ struct reading {
 
 void manifests_done(struct manifests *manifests)
 {
-    for (size_t i = 0; i < manifests->count; i++) {
-        json_delete(manifests->items[i].object);
-        free(manifests->items[i].origin);
-        free(manifests->items[i].source);
+    EACH (manifest, manifests->items, manifests->count) {
+        json_delete(manifest->object);
+        free(manifest->origin);
+        free(manifest->source);
     }
     free(manifests->items);
     *manifests = (struct manifests){0};
@@ -109,7 +109,7 @@ static int check_name(const struct manifest *manifest, struct error **err)
         return r;
     if (kube_object_name(manifest->object))
         return 0;
-    if (json_path(manifest->object, "metadata", "generateName", NULL))
+    if (json_get(manifest->object, "metadata", "generateName"))
         return error_set(err, ERROR_INVALID,
                          "%s: the %s has generateName, which apply does not support: set metadata.name, or "
                          "use `kubectl create`",

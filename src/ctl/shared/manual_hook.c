@@ -32,8 +32,7 @@ int manual_hook_check(const struct set_view *set, const cJSON *hook_pods, struct
     if (obstacle)
         return error_set(err, ERROR_REFUSED, "nothing was run: NeoSet %s %s. See `neosetctl why %s -n %s`",
                          set->name, obstacle, set->name, set->namespace);
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, hook_pods)
+    JSON_EACH (pod, hook_pods)
         if (!manual_hook_has_stopped(pod))
             return error_set(err, ERROR_REFUSED,
                              "nothing was run: a hook is still running in pod %s. Wait for it, or stop it "
@@ -70,14 +69,14 @@ static cJSON *make_pods(const struct cached_set *set, enum hook_kind kind, const
 {
     CLEANUP_FREE char *name = xasprintf("%s" NEOSET_HOOK_INFIX "manual", set->name);
     const struct hook_run run = {.ordinal = target->ordinal, .kind = kind, .attempt = 1, .pod = name};
-    cJSON *pods = hook_pod_forms(set, &run, (struct hook_target){.pod = target}), *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    cJSON *pods = hook_pod_forms(set, &run, (struct hook_target){.pod = target});
+    JSON_EACH_MUTABLE (pod, pods) {
         /* If the command is killed, it cannot stop a hook that exceeds its timeout, so the kubelet does. */
-        if (!json_path(pod, "spec", "activeDeadlineSeconds", NULL))
+        if (!json_get(pod, "spec", "activeDeadlineSeconds"))
             json_add_int64(json_get(pod, "spec"), "activeDeadlineSeconds",
                            set->hooks[kind].timeout_seconds + DEADLINE_MARGIN_S);
         body_drop_owner_block(pod);
-        json_remove(cJSON_GetArrayItem(json_path(pod, "metadata", "ownerReferences", NULL), 0), "controller");
+        json_remove(cJSON_GetArrayItem(json_get(pod, "metadata", "ownerReferences"), 0), "controller");
     }
     return pods;
 }

@@ -8,8 +8,7 @@ enum { RESIZES_MAX = 200 };
 struct ctl_request ctl_request_read(const cJSON *detail)
 {
     struct ctl_request request = {.id = xstrdup_or_null(json_str(detail, HISTORY_REQUEST))};
-    const cJSON *set = NULL;
-    cJSON_ArrayForEach (set, json_get(detail, HISTORY_REQUEST_SETS))
+    JSON_EACH (set, json_get(detail, HISTORY_REQUEST_SETS))
         if (cJSON_IsString(set))
             APPEND(request.resizes, request.resize_count, xstrdup(set->valuestring));
     return request;

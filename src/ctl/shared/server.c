@@ -154,7 +154,7 @@ struct question {
 /* A 404 that names no object means that the API server does not serve the resource at all. */
 static bool is_unknown_resource(const struct kube_answer *answer)
 {
-    const char *name = json_path_str(answer->body, "details", "name", NULL);
+    const char *name = json_str(answer->body, "details", "name");
     return !answer->stranger && answer->http == 404 && !(name && *name);
 }
 
@@ -296,8 +296,7 @@ static char *names_of(const cJSON *items, bool has_namespaces)
 {
     struct buf text = BUF_INIT((size_t)64 * 1024);
     int count = 0;
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, items) {
+    JSON_EACH (item, items) {
         const char *name = kube_object_name(item);
         const char *namespace = kube_object_namespace(item);
         if (!name || count++ >= NAMES_SHOWN_MAX)
@@ -317,11 +316,7 @@ static bool is_on_its_way_back(struct ctl_server *server, const char *name)
     CLEANUP_JSON cJSON *kept = NULL;
     (void)ctl_list(server, KUBE_REVISION, server->namespace, BACKUP_LABEL, "ControllerRevisions", &kept,
                    NULL);
-    const cJSON *revision = NULL;
-    cJSON_ArrayForEach (revision, kept)
-        if (str_equal(kube_object_annotation(revision, BACKUP_ADOPTED_BY), name))
-            return true;
-    return false;
+    return JSON_ANY(revision, kept, str_equal(kube_object_annotation(revision, BACKUP_ADOPTED_BY), name));
 }
 
 static bool exists(struct ctl_server *server, enum kube_resource resource, const char *name)

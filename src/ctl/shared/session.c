@@ -149,7 +149,7 @@ static void user_reviewed(void *context, const struct kube_answer *answer)
 {
     struct ctl_session *session = context;
     if (answer->outcome == KUBE_OK)
-        str_replace(&session->user, json_path_str(answer->body, "status", "userInfo", "username", NULL));
+        str_replace(&session->user, json_str(answer->body, "status", "userInfo", "username"));
 }
 
 /* Sends a SelfSubjectReview, like `kubectl auth whoami`. If that fails, the operation has no actor. */

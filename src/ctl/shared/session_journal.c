@@ -123,14 +123,12 @@ int ctl_session_choose_journal(struct ctl_session *session, int number, struct e
 bool ctl_session_is_elsewhere(void *context, const struct journal_open_operation *operation)
 {
     const struct ctl_session *session = context;
-    for (size_t i = 0; i < session->journals.count; i++) {
-        const struct ctl_unfinished *one = &session->journals.items[i];
+    EACH (one, session->journals.items, session->journals.count)
         if (one->journal == session->journal_number && str_equal(one->record->kind, operation->action) &&
             str_equal(one->record->object, operation->object) &&
             str_equal(one->record->name, operation->name) &&
             str_equal(one->record->namespace, operation->namespace ? operation->namespace : ""))
             return !one->is_here;
-    }
     /* The operation is not among those that were read at the start. It began in this session, or while the
      * session waited for the journal's lock, so its own detail must tell its cluster. */
     CLEANUP_JSON cJSON *cluster = ctl_cluster_of_detail(operation->detail);

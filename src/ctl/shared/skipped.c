@@ -41,8 +41,7 @@ cJSON *ctl_read_skipped_sets(struct ctl_server *server, const cJSON *sets)
         return NULL;
     CLEANUP_JSON cJSON *retries = list_events(server, namespace, SKIP_EVENTS_RETRIES);
     cJSON *messages = json_new_object();
-    const cJSON *set = NULL;
-    cJSON_ArrayForEach (set, sets) {
+    JSON_EACH (set, sets) {
         struct kube_ref object = {KUBE_NEOSET, kube_object_namespace(set), kube_object_name(set)};
         const char *message = skip_events_message(json_get(skips, "items"), json_get(retries, "items"),
                                                   &object, kube_client_server_us(server->client));

@@ -33,11 +33,10 @@ static void choice_make(const cJSON *set, const cJSON *revisions, struct choice 
 {
     *ret = (struct choice){.pool = intern_make()};
     ret->set = cached_set_make(ret->pool, set);
-    const cJSON *completed = json_path(set, "status", "provenRevisionNames", NULL);
+    const cJSON *completed = json_get(set, "status", "provenRevisionNames");
     ret->completed = cJSON_IsArray(completed) ? completed : NULL;
     ret->revisions = xcalloc((size_t)cJSON_GetArraySize(revisions) + 1, sizeof(*ret->revisions));
-    const cJSON *object = NULL;
-    cJSON_ArrayForEach (object, revisions) {
+    JSON_EACH (object, revisions) {
         const char *uid = kube_object_uid(set);
         if (!uid || !kube_object_is_controlled_by(object, uid) || kube_object_is_deleting(object))
             continue;
@@ -115,7 +114,7 @@ static const struct cached_revision *find_repeated_rollout(const struct choice *
 static bool is_rolling_out(const struct choice *choice, const char *phase)
 {
     const struct rollout_status *rollout = &choice->set->rollout;
-    if (rollout->selected.count > 0 || str_equal(phase, "RollingOut") || str_equal(phase, "Canary"))
+    if (rollout->selected.count > 0 || IS_ONE_OF(phase, "RollingOut", "Canary"))
         return true;
     bool knows_revisions = rollout->current_revision && rollout->update_revision;
     return knows_revisions && !str_equal(rollout->current_revision, rollout->update_revision);
@@ -289,7 +288,7 @@ int ctl_undo_choose(const cJSON *set, const cJSON *revisions, int64_t number, st
     else if (number > 0)
         r = find_number(&choice, number, &to, err);
     else
-        r = find_earlier(&choice, json_path_str(set, "status", "phase", NULL), &to, &ret->choice, err);
+        r = find_earlier(&choice, json_str(set, "status", "phase"), &to, &ret->choice, err);
     if (r == 0)
         describe(&choice, to, ret);
     choice_done(&choice);
@@ -372,8 +371,7 @@ bool ctl_undo_is_as_seen(const struct ctl_undo *undo, const cJSON *set)
 static cJSON *merge_patch(const cJSON *from, const cJSON *to)
 {
     cJSON *patch = json_new_object();
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, to) {
+    JSON_EACH (member, to) {
         const cJSON *old = json_get(from, member->string);
         if (old && json_equal(old, member))
             continue;
@@ -381,7 +379,7 @@ static cJSON *merge_patch(const cJSON *from, const cJSON *to)
                       cJSON_IsObject(old) && cJSON_IsObject(member) ? merge_patch(old, member)
                                                                     : json_copy(member));
     }
-    cJSON_ArrayForEach (member, from) {
+    JSON_EACH (member, from) {
         if (!json_get(to, member->string))
             json_set_item(patch, member->string, cJSON_CreateNull());
     }
@@ -402,6 +400,6 @@ cJSON *ctl_undo_patch(const struct ctl_undo *undo, const cJSON *set)
     cJSON *patch = json_new_object();
     ctl_undo_mark(undo, patch);
     cJSON *spec = json_add_object(patch, "spec");
-    json_add_item(spec, "template", merge_patch(json_path(set, "spec", "template", NULL), template));
+    json_add_item(spec, "template", merge_patch(json_get(set, "spec", "template"), template));
     return patch;
 }

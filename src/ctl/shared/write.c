@@ -117,9 +117,8 @@ static bool has_wanted_managers(void *tool, const cJSON *object)
     return !entries;
 }
 
-static int fill_managers(void *tool, const cJSON *object, struct step_request *request, struct error **err)
+static int fill_managers(void *tool, const cJSON *object, struct step_request *request, struct error **)
 {
-    (void)err;
     cJSON *entries = managers_wanted(tool, object);
     request->body = json_new_object();
     cJSON *metadata = json_add_object(request->body, "metadata");
@@ -188,9 +187,8 @@ static bool is_paused_as_wanted(void *context, const cJSON *object)
     return set.is_paused == *is_paused;
 }
 
-static int fill_pause(void *context, const cJSON *object, struct step_request *request, struct error **err)
+static int fill_pause(void *context, const cJSON *object, struct step_request *request, struct error **)
 {
-    (void)err;
     const bool *is_paused = context;
     const char *wanted = *is_paused ? "true" : "false";
     struct set_view set;

@@ -53,8 +53,7 @@ static int add_node(yaml_document_t *document, const cJSON *node)
     int id = is_list ? yaml_document_add_sequence(document, NULL, YAML_BLOCK_SEQUENCE_STYLE)
                      : yaml_document_add_mapping(document, NULL, YAML_BLOCK_MAPPING_STYLE);
     ENSURE(id != 0);
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, node) {
+    JSON_EACH (item, node) {
         int key = is_list ? 0 : add_scalar(document, item->string, style_of(item->string));
         int value = add_node(document, item);
         ENSURE(is_list ? yaml_document_append_sequence_item(document, id, value)

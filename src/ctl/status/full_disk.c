@@ -50,13 +50,13 @@ bool full_disk_keeps_exiting(const cJSON *status, int64_t now_us)
 
 cJSON *full_disk_claims_of(const cJSON *pod, const char *container)
 {
-    const cJSON *spec = json_get(pod, "spec"), *mount = NULL;
+    const cJSON *spec = json_get(pod, "spec");
     const cJSON *found = object_find_item(json_get(spec, "containers"), "name", container)
                              ?: object_find_item(json_get(spec, "initContainers"), "name", container);
     cJSON *names = json_new_array();
-    cJSON_ArrayForEach (mount, json_get(found, "volumeMounts")) {
+    JSON_EACH (mount, json_get(found, "volumeMounts")) {
         const cJSON *volume = object_find_item(json_get(spec, "volumes"), "name", json_str(mount, "name"));
-        const char *name = json_path_str(volume, "persistentVolumeClaim", "claimName", NULL);
+        const char *name = json_str(volume, "persistentVolumeClaim", "claimName");
         if (name && !cJSON_IsTrue(json_get(mount, "readOnly")) && !json_has_str(names, name))
             json_append_str(names, name);
     }
@@ -156,8 +156,7 @@ static void report_container(struct search *search, const cJSON *pod, const char
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     buf_addf(&text, "container %s of %s exited with \"" NO_SPACE "\", and writes to PVC", container,
              kube_object_name(pod));
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, claims) {
+    JSON_EACH (name, claims) {
         if (name != claims->child)
             buf_add_text(&text, " and");
         CLEANUP_FREE char *command = describe_claim(search, name->valuestring, &text);
@@ -176,8 +175,7 @@ static void search_pod(struct search *search, const cJSON *pod)
     static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     int64_t now_us = kube_client_server_us(search->server->client);
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *status = NULL;
-        cJSON_ArrayForEach (status, json_path(pod, "status", lists[i], NULL)) {
+        JSON_EACH (status, json_get(pod, "status", lists[i])) {
             const char *container = json_str(status, "name");
             if (!container || !full_disk_keeps_exiting(status, now_us))
                 continue;
@@ -191,8 +189,7 @@ static void search_pod(struct search *search, const cJSON *pod)
 struct full_disk full_disk_find(struct ctl_server *server, const cJSON *set, const cJSON *pods)
 {
     struct search search = {.server = server, .set = set, .found.notes = json_new_array()};
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         bool is_member = kube_object_is_controlled_by(pod, kube_object_uid(set)) &&
                          !kube_object_label(pod, NEOSET_HOOK_LABEL);
         if (is_member && search.containers < CONTAINERS_MAX)

@@ -168,11 +168,11 @@ static int find_refusals(struct journal_search *search, int64_t operation, struc
                                           .limit = REFUSALS_SHOWN_MAX};
     search->refusal_count = 0;
     int r = journal_read_entries(reader, &filter, note_refusal, search, err);
-    for (size_t i = 0; i < search->refusal_count; i++) {
-        search->refusal = &search->refusals[i];
+    EACH (refusal, search->refusals, search->refusal_count) {
+        search->refusal = refusal;
         if (r == 0)
             r = journal_read_entry(reader, search->refusal->step, tell_refusal, search, err);
-        free(search->refusals[i].reason);
+        free(refusal->reason);
     }
     return r;
 }
@@ -202,9 +202,8 @@ enum holder {
     HOLDER_LEADS, /* it leads without this Lease: with --no-lease, or with another Lease */
 };
 
-static bool note_one(void *context, const struct journal_entry *entry)
+static bool note_one(void *context, const struct journal_entry *)
 {
-    (void)entry;
     *(bool *)context = true;
     return false;
 }

@@ -18,7 +18,7 @@ enum { LEASE_LENGTHS = 2, LENGTH_DEFAULT_S = 30, LENGTH_MAX_S = 3600, NAME_MAX_B
 
 static int64_t renewed_us(const cJSON *lease)
 {
-    const char *text = json_path_str(lease, "spec", "renewTime", NULL);
+    const char *text = json_str(lease, "spec", "renewTime");
     int64_t at_us = 0;
     return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
 }
@@ -56,8 +56,7 @@ static bool is_live(const cJSON *lease, int64_t now_us)
 static const cJSON *newest(const cJSON *leases, const char *scope, int64_t now_us)
 {
     const cJSON *found = NULL;
-    const cJSON *lease = NULL;
-    cJSON_ArrayForEach (lease, leases) {
+    JSON_EACH (lease, leases) {
         if (!may_cover(lease, scope))
             continue;
         int advantage = found ? (int)is_live(lease, now_us) - (int)is_live(found, now_us) : 1;
@@ -69,8 +68,7 @@ static const cJSON *newest(const cJSON *leases, const char *scope, int64_t now_u
 
 static char *find_conflict(const cJSON *leases, const char *scope, int64_t now_us)
 {
-    const cJSON *one = NULL;
-    cJSON_ArrayForEach (one, leases) {
+    JSON_EACH (one, leases) {
         if (!may_cover(one, scope) || !is_live(one, now_us))
             continue;
         for (const cJSON *other = one->next; other; other = other->next) {
@@ -91,7 +89,7 @@ void ctl_leader_make(const cJSON *leases, const char *scope, int64_t now_us, str
     const cJSON *lease = newest(leases, scope, now_us);
     if (!lease)
         return;
-    const char *holder = json_path_str(lease, "spec", "holderIdentity", NULL);
+    const char *holder = json_str(lease, "spec", "holderIdentity");
     const char *namespace = kube_object_namespace(lease);
     const char *lease_name = kube_object_name(lease);
     bool is_held = holder && *holder;

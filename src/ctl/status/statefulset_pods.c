@@ -15,8 +15,8 @@ static const char *const status_lists[] = {"initContainerStatuses", "containerSt
 static const cJSON *failing_container(const cJSON *pod)
 {
     for (size_t i = 0; i < ARRAY_SIZE(status_lists); i++) {
-        const cJSON *statuses = json_path(pod, "status", status_lists[i], NULL), *status = NULL;
-        cJSON_ArrayForEach (status, statuses)
+        const cJSON *statuses = json_get(pod, "status", status_lists[i]);
+        JSON_EACH (status, statuses)
             if (kubelet_reason_is_error(kube_container_waiting_reason(status)) ||
                 kube_container_has_failed(status))
                 return status;
@@ -45,7 +45,7 @@ static char *describe(const char *name, const cJSON *pod)
 static bool has_bad_revision(const cJSON *set, const cJSON *pod, int64_t index)
 {
     const cJSON *status = json_get(set, "status");
-    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
+    const cJSON *strategy = json_get(set, "spec", "updateStrategy");
     const cJSON *rolling = json_get(strategy, "rollingUpdate");
     const char *own = kube_object_label(pod, KUBE_REVISION_LABEL);
     if (!own || !kube_object_is_controlled_by(pod, kube_object_uid(set)))
@@ -75,8 +75,8 @@ static bool has_bad_revision(const cJSON *set, const cJSON *pod, int64_t index)
 static const cJSON *restarted_container(const cJSON *pod, int64_t now_us)
 {
     for (size_t i = 0; i < ARRAY_SIZE(status_lists); i++) {
-        const cJSON *statuses = json_path(pod, "status", status_lists[i], NULL), *status = NULL;
-        cJSON_ArrayForEach (status, statuses) {
+        const cJSON *statuses = json_get(pod, "status", status_lists[i]);
+        JSON_EACH (status, statuses) {
             const char *started = json_str(kube_container_running(status), "startedAt") ?: "";
             int64_t started_us = 0;
             if (json_int64_or(status, "restartCount", 0) > 0 &&
@@ -90,8 +90,7 @@ static const cJSON *restarted_container(const cJSON *pod, int64_t now_us)
 /* A pod can be Ready between two crashes, above all without a readiness probe. */
 static char *find_crash_loop(const cJSON *set, const cJSON *pods, int64_t now_us, char **ret_next)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         const cJSON *status = restarted_container(pod, now_us);
         if (!status || !kube_object_is_controlled_by(pod, kube_object_uid(set)) ||
             !kube_object_condition_is_true(pod, "Ready"))
@@ -110,7 +109,7 @@ char *ctl_find_down_pods(const cJSON *set, const cJSON *pods, int64_t now_us, st
                          char **ret_next)
 {
     const cJSON *spec = json_get(set, "spec"), *first = NULL;
-    const char *update = json_path_str(set, "status", "updateRevision", NULL);
+    const char *update = json_str(set, "status", "updateRevision");
     int64_t replicas = json_int64_or(spec, "replicas", 1);
     int64_t start = json_int64_or(json_get(spec, "ordinals"), "start", 0);
     /* A mistyped number of replicas can be a billion, so only a bounded number of ordinals is examined, and

@@ -248,10 +248,10 @@ static void bar_make(const struct sheet_look *look, const struct set_view *set, 
     *ret = (struct bar){.count = MIN(set->desired, (int64_t)BAR_PODS_MAX)};
     ret->states = xcalloc((size_t)ret->count + 1, 1);
     memset(ret->states, POD_MISSING, (size_t)ret->count);
-    for (size_t i = 0; i < pods->count; i++) {
-        int64_t index = pods->items[i].ordinal - set->spec.start;
+    EACH (pod, pods->items, pods->count) {
+        int64_t index = pod->ordinal - set->spec.start;
         if (index >= 0 && index < ret->count)
-            ret->states[index] = (uint8_t)pods->items[i].state;
+            ret->states[index] = (uint8_t)pod->state;
     }
     CLEANUP_FREE char *highest = xasprintf("%" PRId64, set->spec.start + ret->count - 1);
     ret->label = (int)strlen(highest);
@@ -337,8 +337,7 @@ static void add_troubles(struct out *out, const struct sheet_look *look, const s
     struct sheet_column columns[POD_COLUMNS];
     struct sheet *sheet = NULL;
     for (int trouble = 1; trouble >= 0; trouble--) {
-        for (size_t i = 0; i < pods->count; i++) {
-            const struct pod_view *pod = &pods->items[i];
+        EACH (pod, pods->items, pods->count) {
             if (pod->is_trouble != (trouble == 1) || !is_worth_telling(pod) || count++ >= TROUBLE_MAX)
                 continue;
             if (!sheet) {
@@ -457,8 +456,7 @@ static void add_differing_claims(struct buf *text, const struct sheet_look *look
 {
     int count = 0;
     bool needs_new = false;
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, set->differing_claims) {
+    JSON_EACH (claim, set->differing_claims) {
         CLEANUP_FREE char *line = xasprintf("%s has %s; its template has %s", json_str(claim, "name"),
                                             json_str(claim, "has"), json_str(claim, "template"));
         bool is_shown = count < TROUBLE_MAX || look->format == SHEET_WIDE;
@@ -482,8 +480,7 @@ static void add_differing_claims(struct buf *text, const struct sheet_look *look
 static void add_claims_json(struct buf *text, const struct set_view *set, const char *key, bool patch_only)
 {
     CLEANUP_JSON cJSON *claims = json_new_array();
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, set->differing_claims)
+    JSON_EACH (claim, set->differing_claims)
         if (json_bool_or(claim, "patch_only", false) == patch_only &&
             (!patch_only || json_get(claim, "patch")))
             json_append_item(claims, json_copy(claim));
@@ -618,11 +615,11 @@ static void add_postponed(struct buf *text, const struct pod_views *pods)
 {
     enum { NAMES_MAX = 3 };
     int count = 0;
-    for (size_t i = 0; i < pods->count; i++) {
-        if (!pods->items[i].is_postponed || ++count > NAMES_MAX)
+    EACH (pod, pods->items, pods->count) {
+        if (!pod->is_postponed || ++count > NAMES_MAX)
             continue;
         buf_add_text(text, ", ");
-        escape_plain(text, pods->items[i].name);
+        escape_plain(text, pod->name);
     }
     if (count > NAMES_MAX)
         buf_addf(text, " and %d more", count - NAMES_MAX);

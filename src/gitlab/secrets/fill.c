@@ -201,9 +201,8 @@ static void fill_ssh_pair(struct secrets_fill *fill, const char *name, enum key_
 }
 
 /* The names and sizes of ssh-keygen -A. */
-static void fill_ssh(struct secrets_fill *fill, const cJSON *generator)
+static void fill_ssh(struct secrets_fill *fill, const cJSON *)
 {
-    (void)generator;
     fill_ssh_pair(fill, "ssh_host_rsa_key", KEY_RSA, 3072);
     fill_ssh_pair(fill, "ssh_host_ecdsa_key", KEY_ECDSA, 256);
     fill_ssh_pair(fill, "ssh_host_ed25519_key", KEY_ED25519, 256);
@@ -220,8 +219,7 @@ static bool should_extend_rails(struct secrets_fill *fill, const cJSON *generato
 {
     const char *key = json_str(generator, "key");
     bool has_new = false, has_lost = false;
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, json_get(generator, "fields")) {
+    JSON_EACH (field, json_get(generator, "fields")) {
         CLEANUP_FREE char *path = rails_path(generator, field);
         CLEANUP_FREE char *unit = xasprintf("%s:%s", key, path);
         if (rails_file_has(file, path))
@@ -261,8 +259,7 @@ static void fill_rails(struct secrets_fill *fill, const cJSON *generator)
     if (!should_extend_rails(fill, generator, file))
         return;
     CLEANUP_FREE char *first_added = NULL;
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, json_get(generator, "fields")) {
+    JSON_EACH (field, json_get(generator, "fields")) {
         CLEANUP_FREE char *path = rails_path(generator, field);
         if (rails_file_has(file, path))
             continue;
@@ -396,8 +393,7 @@ void secrets_fill_run(struct secrets_fill *fill)
 {
     fill->data = json_new_object();
     fill->units = cJSON_IsArray(fill->recorded) ? json_copy(fill->recorded) : json_new_array();
-    const cJSON *generator = NULL;
-    cJSON_ArrayForEach (generator, json_get(fill->target, "generators"))
+    JSON_EACH (generator, json_get(fill->target, "generators"))
         for (size_t i = 0; i < ARRAY_SIZE(generators); i++)
             if (str_equal(json_str(generator, "type"), generators[i].type))
                 generators[i].run(fill, generator);

@@ -48,7 +48,7 @@ static const char *target_name(const struct secrets_pass *pass)
 
 static const cJSON *labels_of(const cJSON *object)
 {
-    return json_path(object, "metadata", "labels", NULL);
+    return json_get(object, "metadata", "labels");
 }
 
 static void pass_free(void *context)
@@ -304,8 +304,7 @@ static void write_failed(struct secrets_pass *pass, enum secrets_result result, 
 static char *describe_write(const struct secrets_pass *pass)
 {
     CLEANUP_BUF struct buf keys = BUF_INIT(KEY_NAMES_MAX);
-    const cJSON *key = NULL;
-    cJSON_ArrayForEach (key, pass->fill.data)
+    JSON_EACH (key, pass->fill.data)
         buf_addf(&keys, "%s%s", keys.length ? ", " : "", key->string);
     if (!keys.length)
         return xasprintf("Secret %s: copied the labels", target_name(pass));
@@ -337,16 +336,15 @@ static void secret_written(void *context, const struct step_outcome *outcome)
  * these labels are not copied to a generated Secret. */
 static bool is_pruning_label(const char *key)
 {
-    return str_equal(key, "applyset.kubernetes.io/part-of") || str_equal(key, "app.kubernetes.io/instance") ||
-           str_equal(key, "argocd.argoproj.io/instance");
+    return IS_ONE_OF(key, "applyset.kubernetes.io/part-of", "app.kubernetes.io/instance",
+                     "argocd.argoproj.io/instance");
 }
 
 /* Each value is copied once. Otherwise two resources that share a Secret would relabel it on every pass. */
 static cJSON *labels_to_copy(const struct secrets_pass *pass, const cJSON *secret)
 {
     cJSON *labels = json_new_object();
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, labels_of(pass->resource)) {
+    JSON_EACH (label, labels_of(pass->resource)) {
         if (is_pruning_label(label->string))
             continue;
         const char *present = json_str(labels_of(secret), label->string);
@@ -501,8 +499,7 @@ static void secrets_listed(void *context, cJSON *items, const struct kube_answer
         return;
     }
     pass->versions = json_make("{GitLabSecrets: %s}", kube_object_version(pass->resource));
-    const cJSON *target = NULL;
-    cJSON_ArrayForEach (target, pass->targets) {
+    JSON_EACH (target, pass->targets) {
         const char *version = kube_object_version(kube_object_find(items, json_str(target, "name")));
         if (version)
             json_set_str(pass->versions, json_str(target, "name"), version);
@@ -529,8 +526,7 @@ static bool should_wait(const struct secrets_pass *pass)
     const char *namespace = pass->options.namespace;
     CLEANUP_FREE char *parked =
         gateway_parked_text(gateway, KUBE_GITLABSECRETS, namespace, pass->options.name);
-    const cJSON *target = NULL;
-    cJSON_ArrayForEach (target, pass->targets)
+    JSON_EACH (target, pass->targets)
         if (gateway_is_open(gateway, KUBE_SECRET, namespace, json_str(target, "name")))
             return !parked;
     return !parked && gateway_is_open(gateway, KUBE_GITLABSECRETS, namespace, pass->options.name);

@@ -49,11 +49,11 @@ static int check_common(const cJSON *object, struct error **err)
                   {"days", 1, DAYS_MAX},
                   {"caDays", 1, DAYS_MAX},
                   {"certDays", 1, DAYS_MAX}};
-    for (size_t i = 0; i < ARRAY_SIZE(ranges); i++) {
-        int64_t value = json_int64_or(object, ranges[i].field, ranges[i].min);
-        if (value < ranges[i].min || value > ranges[i].max)
-            return error_set(err, ERROR_INVALID, "%s must be from %d to %d", ranges[i].field, ranges[i].min,
-                             ranges[i].max);
+    EACH (range, ranges, ARRAY_SIZE(ranges)) {
+        int64_t value = json_int64_or(object, range->field, range->min);
+        if (value < range->min || value > range->max)
+            return error_set(err, ERROR_INVALID, "%s must be from %d to %d", range->field, range->min,
+                             range->max);
     }
     if (!secrets_charset(json_str(object, "charset")))
         return error_set(err, ERROR_INVALID, "charset must be alphanumeric, lowerAlphanumeric or hex");
@@ -67,8 +67,7 @@ static int check_rails_fields(const cJSON *generator, struct error **err)
     if (check_list(generator, "fields", 1, SECRETS_LIST_MAX, err) < 0)
         return -ERROR_INVALID;
     int private_keys = 0;
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, json_get(generator, "fields")) {
+    JSON_EACH (field, json_get(generator, "fields")) {
         if (check_required(field, required, err) < 0 || check_common(field, err) < 0)
             return error_wrap(err, -ERROR_INVALID, "fields");
         private_keys += str_equal(json_str(field, "shape"), "pem");
@@ -80,21 +79,20 @@ static int check_rails_fields(const cJSON *generator, struct error **err)
 static int check_generator(const cJSON *generator, struct error **err)
 {
     const char *type = json_str(generator, "type");
-    if ((str_equal(type, "random") || str_equal(type, "bytes")) && !json_int64_or(generator, "length", 0))
+    if ((IS_ONE_OF(type, "random", "bytes")) && !json_int64_or(generator, "length", 0))
         return error_set(err, ERROR_INVALID, "length is required");
     if (!str_equal(type, "random") && str_equal(json_str(generator, "wrap"), "jsonArray"))
         return error_set(err, ERROR_INVALID, "wrap is allowed only with type random");
-    for (size_t i = 0; i < ARRAY_SIZE(generator_types); i++) {
-        if (!str_equal(type, generator_types[i].type))
+    EACH (generator_type, generator_types, ARRAY_SIZE(generator_types)) {
+        if (!str_equal(type, generator_type->type))
             continue;
-        if (check_required(generator, generator_types[i].required, err) < 0 ||
-            check_common(generator, err) < 0)
+        if (check_required(generator, generator_type->required, err) < 0 || check_common(generator, err) < 0)
             return -ERROR_INVALID;
         if (str_equal(type, "x509") &&
             str_equal(json_str(generator, "certKey"), json_str(generator, "keyKey")))
             return error_set(err, ERROR_INVALID, "certKey and keyKey must differ");
         return str_equal(type, "railsSecrets") ? check_rails_fields(generator, err)
-                                               : generator_types[i].private_keys;
+                                               : generator_type->private_keys;
     }
     return error_set(err, ERROR_INVALID, "type is not a known generator");
 }
@@ -167,8 +165,7 @@ static int add_secret(cJSON *targets, const cJSON *secret, struct error **err)
         return -ERROR_INVALID;
     cJSON *target = ensure_target(targets, json_str(secret, "name"), json_str(secret, "type"));
     int index = 0;
-    const cJSON *generator = NULL;
-    cJSON_ArrayForEach (generator, json_get(secret, "generators")) {
+    JSON_EACH (generator, json_get(secret, "generators")) {
         int private_keys = check_generator(generator, err);
         if (private_keys < 0 ||
             add_generator(target, generator, json_str(generator, "type"), private_keys, err) < 0)

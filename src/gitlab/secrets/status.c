@@ -7,8 +7,7 @@
 
 static void add_units(cJSON *record, const cJSON *entries)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries)
+    JSON_EACH (entry, entries)
         if (json_str(entry, "name") && json_get(entry, "readyUnits"))
             json_set_item(record, json_str(entry, "name"), json_copy(json_get(entry, "readyUnits")));
 }
@@ -19,7 +18,7 @@ cJSON *secrets_status_recorded(const cJSON *resource)
     CLEANUP_JSON cJSON *annotated = NULL;
     (void)json_parse(text, strlen(text), &annotated, NULL);
     cJSON *record = cJSON_IsObject(annotated) ? STEAL(annotated) : json_new_object();
-    add_units(record, json_path(resource, "status", "secrets", NULL));
+    add_units(record, json_get(resource, "status", "secrets"));
     return record;
 }
 
@@ -62,7 +61,7 @@ static cJSON *ready_condition(const struct secrets_status *status, const cJSON *
 
 cJSON *secrets_status_build(const struct secrets_status *status, const cJSON *resource, int64_t now_us)
 {
-    const cJSON *secrets = status->secrets ?: json_path(resource, "status", "secrets", NULL);
+    const cJSON *secrets = status->secrets ?: json_get(resource, "status", "secrets");
     return json_make("{observedGeneration: %jd, conditions: [%p], secrets: %p}",
                      kube_object_generation(resource), ready_condition(status, resource, now_us),
                      secrets ? json_copy(secrets) : json_new_array());

@@ -43,9 +43,8 @@ static int copy(struct journal_reader *reader, sqlite3 *to, const char *target,
     return code == SQLITE_OK ? 0 : fail(to, code, target, err);
 }
 
-static int check_mode(void *context, int columns, char **values, char **names)
+static int check_mode(void *context, int columns, char **values, char **)
 {
-    (void)names;
     *(bool *)context = columns == 1 && str_equal(values[0], "delete");
     return 0;
 }

@@ -70,35 +70,28 @@ static int truncate_file(sqlite3_file *file, sqlite3_int64 size)
     return size == ((struct stream_file *)file)->stream->size ? SQLITE_OK : SQLITE_IOERR_TRUNCATE;
 }
 
-static int return_zero(sqlite3_file *file)
+static int return_zero(sqlite3_file *)
 {
-    (void)file;
     return 0;
 }
 
-static int ignore_request(sqlite3_file *file, int level)
+static int ignore_request(sqlite3_file *, int)
 {
-    (void)file;
-    (void)level;
     return SQLITE_OK;
 }
 
-static int check_lock(sqlite3_file *file, int *ret)
+static int check_lock(sqlite3_file *, int *ret)
 {
-    (void)file;
     *ret = 0;
     return SQLITE_OK;
 }
 
-static int control_file(sqlite3_file *file, int request, void *argument)
+static int control_file(sqlite3_file *, int, void *)
 {
-    (void)file;
-    (void)request;
-    (void)argument;
     return SQLITE_NOTFOUND;
 }
 
-static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags, int *ret_flags)
+static int open_file(sqlite3_vfs *vfs, const char *, sqlite3_file *file, int flags, int *ret_flags)
 {
     static const sqlite3_io_methods methods = {.iVersion = 1,
                                                .xClose = return_zero,
@@ -113,7 +106,6 @@ static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int
                                                .xFileControl = control_file,
                                                .xSectorSize = return_zero,
                                                .xDeviceCharacteristics = return_zero};
-    (void)name;
     file->pMethods = NULL;
     if (!(flags & SQLITE_OPEN_MAIN_DB))
         return SQLITE_CANTOPEN;
@@ -123,11 +115,8 @@ static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int
     return SQLITE_OK;
 }
 
-static int find_no_file(sqlite3_vfs *vfs, const char *name, int flags, int *ret)
+static int find_no_file(sqlite3_vfs *, const char *, int, int *ret)
 {
-    (void)vfs;
-    (void)name;
-    (void)flags;
     *ret = 0;
     return SQLITE_OK;
 }

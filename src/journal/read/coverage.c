@@ -23,8 +23,7 @@ int journal_read_coverage(struct journal_reader *reader, cJSON **ret, struct err
 enum cluster_match journal_compare_clusters(const cJSON *a, const cJSON *b)
 {
     enum cluster_match match = CLUSTER_UNKNOWN;
-    const cJSON *uid = NULL;
-    cJSON_ArrayForEach (uid, a) {
+    JSON_EACH (uid, a) {
         const char *other = uid->string ? json_str(b, uid->string) : NULL;
         if (other && match != CLUSTER_SAME)
             match = str_equal(other, uid->valuestring) ? CLUSTER_SAME : CLUSTER_OTHER;

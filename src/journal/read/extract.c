@@ -18,9 +18,8 @@ static const char extract_sql[] = {
 enum { EXTRACT_BYTES_MAX = 200 << 20, PAGE_BYTES = 4096 };
 enum { CHUNK_BYTES = 32 * 1024, GZIP_WINDOW_BITS = MAX_WBITS + 16 };
 
-static void in_scope(sqlite3_context *context, int count, sqlite3_value **arguments)
+static void in_scope(sqlite3_context *context, int, sqlite3_value **arguments)
 {
-    (void)count;
     const char *namespace = (const char *)sqlite3_value_text(arguments[0]);
     int64_t from_us = sqlite3_value_int64(arguments[1]), to_us = sqlite3_value_int64(arguments[2]);
     /* A range overlaps a time if it begins before that time's end, and ends after its start. */
@@ -31,9 +30,9 @@ static void in_scope(sqlite3_context *context, int count, sqlite3_value **argume
 static int copy_rows(sqlite3 *db, struct extract_scope scope)
 {
     int64_t since_us = INT64_MAX, until_us = 0;
-    for (size_t i = 0; i < scope.count; i++) {
-        since_us = MIN(since_us, scope.ranges[i].since_us);
-        until_us = MAX(until_us, scope.ranges[i].until_us);
+    EACH (range, scope.ranges, scope.count) {
+        since_us = MIN(since_us, range->since_us);
+        until_us = MAX(until_us, range->until_us);
     }
     int code = sqlite3_create_function(db, "in_scope", 3, SQLITE_UTF8 | SQLITE_DIRECTONLY, &scope, in_scope,
                                        NULL, NULL);
@@ -51,10 +50,8 @@ static int copy_rows(sqlite3 *db, struct extract_scope scope)
     return code;
 }
 
-static int execute_row(void *db, int count, char **values, char **names)
+static int execute_row(void *db, int, char **values, char **)
 {
-    (void)count;
-    (void)names;
     return sqlite3_exec(db, values[0], NULL, NULL, NULL);
 }
 

@@ -29,16 +29,13 @@ static bool is_skipped(const struct skipped *skipped, int64_t seq)
 }
 
 /* An aggregate function, because returning a row for each entry takes much longer. */
-static void skip_entry(sqlite3_context *context, int count, sqlite3_value **arguments)
+static void skip_entry(sqlite3_context *context, int, sqlite3_value **arguments)
 {
-    (void)count;
     set_skipped(sqlite3_user_data(context), sqlite3_value_int64(arguments[0]), true);
 }
 
-static void visit_nothing(void *context, sqlite3_stmt *statement)
+static void visit_nothing(void *, sqlite3_stmt *)
 {
-    (void)context;
-    (void)statement;
 }
 
 static void visit_own(void *context, sqlite3_stmt *statement)

@@ -68,9 +68,9 @@ static int read_watched(struct journal_reader *reader, struct journal_run_record
         (void)json_parse(next.entries[0].detail, strlen(next.entries[0].detail), &tree, NULL);
     page_done(&next);
     const cJSON *coverage = json_get(tree, COVERAGE_BEFORE) ?: tree;
-    const cJSON *watched = json_get(coverage, COVERAGE_WATCHED), *kind = NULL;
+    const cJSON *watched = json_get(coverage, COVERAGE_WATCHED);
     if (json_int64_or(coverage, COVERAGE_RUN, 0) == run->run && cJSON_IsObject(watched))
-        cJSON_ArrayForEach (kind, watched)
+        JSON_EACH (kind, watched)
             run->watched_us = MIN(run->watched_us ?: INT64_MAX, json_int64_or(watched, kind->string, 0));
     return result;
 }

@@ -23,14 +23,12 @@ struct chunk {
 
 static void check_heads(struct verifier *verifier, const struct journal_entry *entry)
 {
-    for (size_t i = 0; i < verifier->options->head_count; i++) {
-        const struct journal_head *head = &verifier->options->heads[i];
+    EACH (head, verifier->options->heads, verifier->options->head_count)
         if (head->seq == entry->seq && str_equal(head->journal_id, verifier->reader->meta.journal_id) &&
             memcmp(head->hash, entry->hash, SHA256_SIZE) != 0)
             verify_find(verifier, entry->seq,
                         "entry %lld had a different hash when it was published: the history forked",
                         (long long)entry->seq);
-    }
 }
 
 static void check_hash(struct verifier *verifier, const struct journal_entry *entry)

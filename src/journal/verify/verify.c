@@ -22,19 +22,13 @@ void verify_find(struct verifier *verifier, int64_t seq, const char *format, ...
         result->findings_left_out++;
         return;
     }
-    va_list args;
-    va_start(args, format);
-    add(&result->findings, &result->finding_count, seq, xvasprintf(format, args));
-    va_end(args);
+    add(&result->findings, &result->finding_count, seq, FORMAT_ARGUMENTS(format));
 }
 
 void verify_remark(struct verifier *verifier, int64_t seq, const char *format, ...)
 {
     struct journal_verify_result *result = verifier->result;
-    va_list args;
-    va_start(args, format);
-    add(&result->remarks, &result->remark_count, seq, xvasprintf(format, args));
-    va_end(args);
+    add(&result->remarks, &result->remark_count, seq, FORMAT_ARGUMENTS(format));
 }
 
 static void free_list(struct journal_finding **list, size_t *count)
@@ -204,8 +198,8 @@ static int check_all(struct verifier *verifier, struct error **err)
     if (result < 0)
         return result;
     check_beginning(verifier);
-    for (size_t i = 0; i < verifier->options->head_count; i++)
-        check_head(verifier, &verifier->options->heads[i]);
+    EACH (head, verifier->options->heads, verifier->options->head_count)
+        check_head(verifier, head);
     remark_clock(verifier);
     const struct journal_meta *meta = &verifier->reader->meta;
     struct journal_verify_result *done = verifier->result;

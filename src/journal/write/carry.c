@@ -200,9 +200,7 @@ void carry_forward(struct journal *journal, int64_t through_seq)
         else
             wait_carry(journal, seq, open_set_wait(journal->open, seq)->operation);
     }
-    for (size_t i = 0; i < PRUNING_LISTENERS_MAX; i++) {
-        const struct pruning_listener *listener = &journal->retention.listeners[i];
+    EACH (listener, journal->retention.listeners, PRUNING_LISTENERS_MAX)
         if (listener->pruning)
             listener->pruning(listener->context, through_seq);
-    }
 }

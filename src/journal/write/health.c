@@ -63,10 +63,7 @@ void health_set_dead(struct journal *journal, const char *format, ...)
 {
     if (journal->is_dead)
         return;
-    va_list args;
-    va_start(args, format);
-    char *text = xvasprintf(format, args);
-    va_end(args);
+    char *text = FORMAT_ARGUMENTS(format);
     free(journal->problem);
     journal->problem = text;
     journal->is_dead = true;
@@ -89,10 +86,7 @@ void journal_on_warning(struct journal *journal, journal_warning *warning, void 
 
 void health_warn(struct journal *journal, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *sentence = xvasprintf(format, args);
-    va_end(args);
+    CLEANUP_FREE char *sentence = FORMAT_ARGUMENTS(format);
     if (journal->on_warning)
         journal->on_warning(journal->on_warning_context, sentence);
     else

@@ -75,8 +75,8 @@ static enum journal_fate fate_of(struct store *store, struct journal_look *look)
 static void run_look(void *context)
 {
     struct look_job *job = &((struct journal *)context)->look_job;
-    for (size_t i = 0; i < job->count; i++)
-        job->looks[i].fate = fate_of(job->store, &job->looks[i]);
+    EACH_MUTABLE (look, job->looks, job->count)
+        look->fate = fate_of(job->store, look);
 }
 
 /* --- on the loop ---------------------------------------------------------------------------------------- */

@@ -17,20 +17,14 @@ const char *forecast_action_text(enum forecast_action action)
 struct forecast_row *forecast_add(struct forecast *forecast, enum forecast_action action, const char *target,
                                   const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    char *why = quantity_restore_units(xvasprintf(format, args));
-    va_end(args);
+    char *why = quantity_restore_units(FORMAT_ARGUMENTS(format));
     return APPEND(forecast->rows, forecast->count,
                   (struct forecast_row){.action = action, .target = xstrdup_or_null(target), .why = why});
 }
 
 void forecast_note(struct forecast_row *row, const char *format, ...)
 {
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *phrase = quantity_restore_units(xvasprintf(format, args));
-    va_end(args);
+    CLEANUP_FREE char *phrase = quantity_restore_units(FORMAT_ARGUMENTS(format));
     CLEANUP_FREE char *before = row->why;
     row->why = xasprintf("%s%s%s", before, *before ? "; " : "", phrase);
 }
@@ -61,8 +55,8 @@ static void note_image(struct forecast_row *row, const struct template_diff *dif
 
 void forecast_note_patch(struct forecast_row *row, const struct template_diff *diff)
 {
-    for (size_t i = 0; i < diff->image_count; i++)
-        note_image(row, diff, &diff->images[i]);
+    EACH (image, diff->images, diff->image_count)
+        note_image(row, diff, image);
     if (diff->image_count > 0)
         return;
     note_keys(row, "label", diff->labels);
@@ -91,18 +85,15 @@ bool forecast_hold_by_spec(struct forecast_row *row, const struct neoset_spec *s
 
 bool forecast_has(const struct forecast *forecast, enum forecast_action action)
 {
-    for (size_t i = 0; i < forecast->count; i++)
-        if (forecast->rows[i].action == action)
-            return true;
-    return false;
+    return ANY(row, forecast->rows, forecast->count, row->action == action);
 }
 
 void forecast_done(struct forecast *forecast)
 {
-    for (size_t i = 0; i < forecast->count; i++) {
-        free(forecast->rows[i].target);
-        free(forecast->rows[i].why);
-        free(forecast->rows[i].hint);
+    EACH (row, forecast->rows, forecast->count) {
+        free(row->target);
+        free(row->why);
+        free(row->hint);
     }
     free(forecast->rows);
     free(forecast->group);

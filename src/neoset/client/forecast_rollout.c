@@ -14,7 +14,7 @@ static void add_scaling(const cJSON *old, const cJSON *new, struct forecast *for
 /* Why the controller leaves outdated pods alone, or NULL. */
 static const char *hold_of(const cJSON *spec)
 {
-    if (str_equal(json_path_str(spec, "updateStrategy", "type", NULL), "OnDelete"))
+    if (str_equal(json_str(spec, "updateStrategy", "type"), "OnDelete"))
         return "OnDelete";
     return json_bool_or(spec, "paused", false) ? "paused" : NULL;
 }
@@ -42,7 +42,7 @@ void forecast_rollout(const struct forecast_input *input, struct forecast *forec
     if (json_int64_or(old, "replicas", 1) > 0) {
         struct forecast_row *row =
             forecast_add(forecast, FORECAST_ROLLOUT, NULL, "%s", *change ? change : "resumed");
-        bool is_recreate = str_equal(json_path_str(new, "strategy", "type", NULL), "Recreate");
+        bool is_recreate = str_equal(json_str(new, "strategy", "type"), "Recreate");
         forecast_note(row, is_recreate ? "all pods stop before the new ones start" : "the pods are replaced");
         if (hold_of(new))
             forecast_hold(row, hold_of(new));

@@ -36,8 +36,8 @@ static bool is_foreign(const struct statefulset *set, const cJSON *pod)
 
 static bool has_terminated(const cJSON *pod)
 {
-    const char *phase = json_path_str(pod, "status", "phase", NULL);
-    return str_equal(phase, "Failed") || str_equal(phase, "Succeeded");
+    const char *phase = json_str(pod, "status", "phase");
+    return IS_ONE_OF(phase, "Failed", "Succeeded");
 }
 
 /* A missing or terminated pod is replaced, and the plan assumes that its replacement becomes Ready. */
@@ -53,8 +53,7 @@ static char *pod_name(const struct statefulset *set, int ordinal)
 
 static void find_pods(struct statefulset *set)
 {
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, set->input->pods) {
+    JSON_EACH (pod, set->input->pods) {
         const char *name = kube_object_name(pod);
         int ordinal = 0;
         if (!name || !neoset_is_pod_name_of(set->name, name, &ordinal) || kube_object_is_deleting(pod))
@@ -87,12 +86,11 @@ static cJSON *template_of(const struct forecast_input *input, const char *revisi
 {
     /* For the update revision, the live StatefulSet's template is used. The stored revision may lack defaults
      * that a newer API server adds, and those would look like a change. */
-    if (str_equal(revision, json_path_str(input->live, "status", "updateRevision", NULL)) &&
+    if (str_equal(revision, json_str(input->live, "status", "updateRevision")) &&
         json_int64_or(json_get(input->live, "status"), "observedGeneration", 0) ==
             kube_object_generation(input->live))
-        return json_copy(json_path(input->live, "spec", "template", NULL));
-    const cJSON *stored =
-        json_path(kube_object_find(input->revisions, revision), "data", "spec", "template", NULL);
+        return json_copy(json_get(input->live, "spec", "template"));
+    const cJSON *stored = json_get(kube_object_find(input->revisions, revision), "data", "spec", "template");
     cJSON *template = stored ? json_copy(stored) : NULL;
     if (template)
         json_remove(template, "$patch");
@@ -101,7 +99,7 @@ static cJSON *template_of(const struct forecast_input *input, const char *revisi
 
 static const cJSON *rolling_update(const cJSON *object)
 {
-    return json_path(object, "spec", "updateStrategy", "rollingUpdate", NULL);
+    return json_get(object, "spec", "updateStrategy", "rollingUpdate");
 }
 
 /* The current revision if a new pod at this index starts on it; NULL if it gets the new template. Without
@@ -141,7 +139,7 @@ static void add_creation(struct statefulset *set, int index)
     const char *revision = start_revision(set, index);
     CLEANUP_JSON cJSON *current = revision ? template_of(set->input, revision) : NULL;
     const cJSON *first =
-        cJSON_GetArrayItem(json_path(current ? current : set->template, "spec", "containers", NULL), 0);
+        cJSON_GetArrayItem(json_get(current ? current : set->template, "spec", "containers"), 0);
     CLEANUP_FREE char *image = redact_image(json_str(first, "image"));
     struct forecast_row *row =
         set->desired[index]
@@ -180,10 +178,10 @@ static void add_deletions(struct statefulset *set)
            kube_object_condition_is_true(surplus_pod(set, first_unready), "Ready"))
         first_unready++;
     for (size_t i = set->surplus.count; i-- > 0;) {
-        const cJSON *pod = surplus_pod(set, i), *template = NULL;
+        const cJSON *pod = surplus_pod(set, i);
         struct forecast_row *row = forecast_add(set->forecast, FORECAST_DELETE, kube_object_name(pod),
                                                 "scale to %d", set->spec.replicas);
-        cJSON_ArrayForEach (template, json_path(set->input->object, "spec", "volumeClaimTemplates", NULL))
+        JSON_EACH (template, json_get(set->input->object, "spec", "volumeClaimTemplates"))
             if (set->spec.delete_claims_scaled && kube_object_name(template))
                 forecast_note(row, "deletes PVC %s-%s", kube_object_name(template), row->target);
         bool is_above_unready = set->spec.management == NEOSET_ORDERED_READY && i > first_unready;
@@ -210,7 +208,7 @@ static bool returns_outdated(struct statefulset *set, int index)
 {
     if (cJSON_IsObject(rolling_update(set->input->object)))
         return false;
-    const char *current = json_path_str(set->input->live, "status", "currentRevision", NULL);
+    const char *current = json_str(set->input->live, "status", "currentRevision");
     int staying = 0;
     for (int other = 0; other < set->spec.replicas; other++)
         staying += set->desired[other] && !goes_first(set, other) &&
@@ -297,10 +295,9 @@ static void add_updates(struct statefulset *set)
 /* A PVC replaces the pod's volume of its template's name. */
 static void add_claim_volumes(const struct statefulset *set, cJSON *pod)
 {
-    const cJSON *templates = json_path(set->input->object, "spec", "volumeClaimTemplates", NULL),
-                *item = NULL;
+    const cJSON *templates = json_get(set->input->object, "spec", "volumeClaimTemplates");
     cJSON *spec = json_get(pod, "spec"), *volumes = json_new_array();
-    cJSON_ArrayForEach (item, templates) {
+    JSON_EACH (item, templates) {
         if (!kube_object_name(item))
             continue;
         CLEANUP_FREE char *claim = xasprintf("%s-%s", kube_object_name(item), kube_object_name(pod));
@@ -309,7 +306,7 @@ static void add_claim_volumes(const struct statefulset *set, cJSON *pod)
         json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", claim);
         json_append_item(volumes, volume);
     }
-    cJSON_ArrayForEach (item, json_get(spec, "volumes"))
+    JSON_EACH (item, json_get(spec, "volumes"))
         if (!kube_object_find(templates, json_str(item, "name")))
             json_append_item(volumes, json_copy(item));
     json_set_item(spec, "volumes", volumes);
@@ -329,8 +326,8 @@ static cJSON *new_pod(const struct statefulset *set, int ordinal)
     json_set_item(owner, "controller", cJSON_CreateTrue());
     json_append_item(json_add_array(metadata, "ownerReferences"), owner);
     json_set_str(json_get(pod, "spec"), "hostname", name);
-    if (json_path_str(object, "spec", "serviceName", NULL))
-        json_set_str(json_get(pod, "spec"), "subdomain", json_path_str(object, "spec", "serviceName", NULL));
+    if (json_str(object, "spec", "serviceName"))
+        json_set_str(json_get(pod, "spec"), "subdomain", json_str(object, "spec", "serviceName"));
     add_claim_volumes(set, pod);
     return pod;
 }

@@ -7,7 +7,7 @@
 
 char *forecast_template_change(const struct forecast_input *input, const cJSON *from)
 {
-    const cJSON *to = json_path(input->object, "spec", "template", NULL);
+    const cJSON *to = json_get(input->object, "spec", "template");
     CLEANUP_FREE char *before = json_print(from), *after = json_print(to);
     struct forecast_row row = {.why = xstrdup("")};
     struct template_diff diff;
@@ -29,12 +29,12 @@ char *forecast_template_change(const struct forecast_input *input, const cJSON *
 cJSON *forecast_template_pod(const struct forecast_input *input, const char *name)
 {
     static const char *const maps[] = {"labels", "annotations"};
-    const cJSON *template = json_path(input->object, "spec", "template", NULL);
+    const cJSON *template = json_get(input->object, "spec", "template");
     cJSON *pod = kube_manifest(KUBE_POD, kube_object_namespace(input->object), name);
     for (size_t i = 0; i < ARRAY_SIZE(maps); i++)
-        if (json_path(template, "metadata", maps[i], NULL))
+        if (json_get(template, "metadata", maps[i]))
             json_add_item(json_get(pod, "metadata"), maps[i],
-                          json_copy(json_path(template, "metadata", maps[i], NULL)));
+                          json_copy(json_get(template, "metadata", maps[i])));
     const cJSON *spec = json_get(template, "spec");
     json_add_item(pod, "spec", cJSON_IsObject(spec) ? json_copy(spec) : json_new_object());
     return pod;

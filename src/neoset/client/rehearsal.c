@@ -15,7 +15,7 @@
 static bool will_be_adopted(const struct cached_set *set, const cJSON *object)
 {
     CLEANUP_JSON cJSON *selector = kube_object_controller(object) ? NULL : body_parse(set->selector);
-    return selector && selector_matches(selector, json_path(object, "metadata", "labels", NULL));
+    return selector && selector_matches(selector, json_get(object, "metadata", "labels"));
 }
 
 static void read_pod(struct rehearsal *rehearsal, const cJSON *object, bool is_forecast)
@@ -54,8 +54,7 @@ static void add_revision(struct rehearsal *rehearsal, const cJSON *object)
 static void read_revisions(struct rehearsal *rehearsal)
 {
     const struct cached_set *set = rehearsal->set;
-    const cJSON *object = NULL;
-    cJSON_ArrayForEach (object, rehearsal->input->revisions)
+    JSON_EACH (object, rehearsal->input->revisions)
         if (kube_object_is_controlled_by(object, set->uid) || will_be_adopted(set, object))
             add_revision(rehearsal, object);
     if (set->problem)
@@ -88,8 +87,7 @@ static int compare_name(const void *name, const void *claim)
 
 static void read_claims(struct rehearsal *rehearsal)
 {
-    const cJSON *object = NULL;
-    cJSON_ArrayForEach (object, rehearsal->input->claims) {
+    JSON_EACH (object, rehearsal->input->claims) {
         const char *name = kube_object_name(object);
         int ordinal = 0;
         struct cached_claim *claim = name && cached_set_claim_template(rehearsal->set, name, &ordinal)
@@ -132,9 +130,8 @@ static bool no_open_step(void *context, enum kube_resource resource, const char 
     return false;
 }
 
-static bool nothing_in_doubt(void *context)
+static bool nothing_in_doubt(void *)
 {
-    (void)context;
     return false;
 }
 
@@ -158,8 +155,7 @@ static void read_snapshot(struct rehearsal *rehearsal, const struct forecast_inp
                                          .open_step = no_open_step,
                                          .availability_in_doubt = nothing_in_doubt,
                                          .context = rehearsal};
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, input->pods)
+    JSON_EACH (pod, input->pods)
         read_pod(rehearsal, pod, is_forecast);
     snapshot->pods = (const struct cached_pod *const *)rehearsal->pods;
 }

@@ -11,14 +11,14 @@
 static bool is_about(const cJSON *event, const struct kube_ref *object)
 {
     return str_equal(kube_object_namespace(event), object->namespace) &&
-           str_equal(json_path_str(event, "involvedObject", "name", NULL), object->name);
+           str_equal(json_str(event, "involvedObject", "name"), object->name);
 }
 
 static const cJSON *find_newest(const cJSON *events, const char *reason, const struct kube_ref *object,
                                 int64_t after_us)
 {
-    const cJSON *event = NULL, *newest = NULL;
-    cJSON_ArrayForEach (event, events)
+    const cJSON *newest = NULL;
+    JSON_EACH (event, events)
         if (str_equal(json_str(event, "reason"), reason) && is_about(event, object) &&
             growth_event_us(event) > after_us) {
             newest = event;

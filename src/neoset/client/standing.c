@@ -113,10 +113,10 @@ void standings_make(const cJSON *object, const cJSON *pods, const cJSON *revisio
 
 void standings_done(struct standings *standings)
 {
-    for (size_t i = 0; i < standings->count; i++) {
-        free(standings->items[i].hold);
-        free(standings->items[i].crash);
-        free(standings->items[i].settling);
+    EACH (standing, standings->items, standings->count) {
+        free(standing->hold);
+        free(standing->crash);
+        free(standing->settling);
     }
     if (standings->rehearsal)
         rehearsal_done(standings->rehearsal);

@@ -22,7 +22,7 @@ const char *pod_object_lost_node(const cJSON *object, int64_t now_us)
     bool is_lost = cached && node_lost_from_us(cached) <= now_us;
     cached_pod_free(cached);
     intern_free(pool);
-    return is_lost ? json_path_str(object, "spec", "nodeName", NULL) : NULL;
+    return is_lost ? json_str(object, "spec", "nodeName") : NULL;
 }
 
 char *pod_object_node_remedy(const cJSON *object)
@@ -96,14 +96,14 @@ static const cJSON *find_hook_pod(const cJSON *objects, const char *name)
 
 const cJSON *hook_object_status(const cJSON *pod)
 {
-    const cJSON *status = NULL, *own = NULL;
-    cJSON_ArrayForEach (status, json_path(pod, "status", "containerStatuses", NULL))
+    const cJSON *own = NULL;
+    JSON_EACH (status, json_get(pod, "status", "containerStatuses"))
         if (str_equal(json_str(status, "name"),
                       kube_object_annotation(pod, NEOSET_DEFAULT_CONTAINER_ANNOTATION)))
             own = status;
     if (own && !kube_container_waiting(own))
         return own;
-    cJSON_ArrayForEach (status, json_path(pod, "status", "initContainerStatuses", NULL))
+    JSON_EACH (status, json_get(pod, "status", "initContainerStatuses"))
         if (!json_bool_or(status, "ready", false))
             return status;
     return own;
@@ -120,14 +120,13 @@ const char *hook_object_obstacle(const cJSON *pod)
     const cJSON *state = json_get(hook_object_status(pod), "state");
     if (!state)
         return json_str(kube_object_condition(pod, "PodScheduled"), "message");
-    bool is_start_error = str_equal(json_path_str(state, "terminated", "reason", NULL), "StartError");
+    bool is_start_error = str_equal(json_str(state, "terminated", "reason"), "StartError");
     return json_path_str(state, is_start_error ? "terminated" : "waiting", "message", NULL);
 }
 
 static char *logs_of_failed(const struct set_view *set, const cJSON *object)
 {
-    const cJSON *init = NULL;
-    cJSON_ArrayForEach (init, json_path(object, "status", "initContainerStatuses", NULL))
+    JSON_EACH (init, json_get(object, "status", "initContainerStatuses"))
         if (kube_container_has_failed(init) && json_str(init, "name"))
             return xasprintf("kubectl logs %s -n %s -c %s", kube_object_name(object), set->namespace,
                              json_str(init, "name"));
@@ -136,7 +135,7 @@ static char *logs_of_failed(const struct set_view *set, const cJSON *object)
 
 static bool has_started(const cJSON *hook_pod)
 {
-    const char *phase = json_path_str(hook_pod, "status", "phase", NULL);
+    const char *phase = json_str(hook_pod, "status", "phase");
     return phase && !str_equal(phase, "Pending");
 }
 
@@ -187,8 +186,7 @@ static const cJSON *find_lost_hook_pod(const struct set_view *set, const cJSON *
 {
     if (!set->uid)
         return NULL;
-    const cJSON *object = NULL;
-    cJSON_ArrayForEach (object, objects)
+    JSON_EACH (object, objects)
         if (pod_object_is_helper(object) && kube_object_is_controlled_by(object, set->uid) &&
             pod_object_lost_node(object, now_us))
             return object;
@@ -202,8 +200,7 @@ void pod_views_add_database(const struct set_view *set, const cJSON *objects, in
         pods->lost_pod = find_lost_hook_pod(set, objects, now_us);
     struct hook_runs runs;
     hook_runs_read(&runs, json_get(set->status, "hooks"));
-    for (size_t i = 0; i < pods->count; i++) {
-        struct pod_view *pod = &pods->items[i];
+    EACH_MUTABLE (pod, pods->items, pods->count) {
         const struct hook_run *run = find_run(&runs, pod);
         set_phrase(pod, phrase_of_wait(set, pod));
         if (run)
@@ -217,8 +214,7 @@ void pod_views_add_database(const struct set_view *set, const cJSON *objects, in
 static char *next_of_hook(const struct set_view *set, const struct pod_views *pods)
 {
     const struct pod_view *running = NULL;
-    for (size_t i = 0; i < pods->count; i++) {
-        const struct pod_view *pod = &pods->items[i];
+    EACH (pod, pods->items, pods->count) {
         /* The scale-down was called off after its hook had started. Repairing that hook would remove a member
          * that is wanted again, so the advice is to take the hook out. */
         if (pod->hook_has_failed && str_equal(pod->hook, hook_kind_text(HOOK_BEFORE_SCALE_DOWN)) &&
@@ -248,13 +244,13 @@ static char *next_of_hook(const struct set_view *set, const struct pod_views *po
 
 enum turn_rule set_view_turn(const struct set_view *set)
 {
-    return turn_rule_of(json_path_str(set->status, "turn", "rule", NULL));
+    return turn_rule_of(json_str(set->status, "turn", "rule"));
 }
 
 static bool is_earlier(const struct set_view *set, const char *other)
 {
     CLEANUP_JSON cJSON *group =
-        order_group(json_path(set->object, "spec", "updateStrategy", "order", NULL), set->name);
+        order_group(json_get(set->object, "spec", "updateStrategy", "order"), set->name);
     const cJSON *name = group ? group->child : NULL;
     while (name && !str_equal(name->valuestring, other) && !str_equal(name->valuestring, set->name))
         name = name->next;
@@ -266,7 +262,7 @@ static bool is_earlier(const struct set_view *set, const char *other)
 static char *next_of_turn(const struct set_view *set)
 {
     enum turn_rule rule = set_view_turn(set);
-    const char *other = json_path_str(set->status, "turn", "neoSet", NULL);
+    const char *other = json_str(set->status, "turn", "neoSet");
     CLEANUP_FREE char *peer = str_shell_word(other ? other : "");
     if (rule == TURN_STALLED || rule == TURN_HELD || rule == TURN_AHEAD || rule == TURN_UNAVAILABLE)
         return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", peer,
@@ -290,8 +286,7 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
 {
     const char *wait = set->database_wait;
     PRE(wait);
-    if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA) ||
-        str_equal(wait, NEOSET_TOO_MANY_PRIMARIES))
+    if (IS_ONE_OF(wait, NEOSET_NO_PRIMARY, NEOSET_NO_REPLICA, NEOSET_TOO_MANY_PRIMARIES))
         return set_view_next_of_roles(set);
     if (str_equal(wait, NEOSET_AWAITING_TURN))
         return next_of_turn(set);
@@ -311,8 +306,7 @@ char *set_view_primaries(const struct set_view *set)
     if (!set->spec.has_primary)
         return NULL;
     struct buf text = BUF_INIT(SIZE_MAX);
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, json_get(set->status, "primaryPods"))
+    JSON_EACH (name, json_get(set->status, "primaryPods"))
         if (cJSON_IsString(name))
             buf_addf(&text, "%s%s", text.length > 0 ? "," : "", name->valuestring);
     if (text.length == 0)
@@ -336,7 +330,7 @@ static char *describe_evictions(const struct cached_set *set, const char *webhoo
 
 char *set_view_evictions(const struct set_view *set)
 {
-    if (!json_path(set->object, "spec", "hooks", "beforeUpdate", NULL))
+    if (!json_get(set->object, "spec", "hooks", "beforeUpdate"))
         return NULL;
     struct intern *pool = intern_make();
     struct cached_set *cached = cached_set_make(pool, set->object);

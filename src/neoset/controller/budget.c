@@ -45,7 +45,7 @@ static int64_t count_shared_replicas(const struct budget_read *read)
     for (const struct suspect *each = NULL;
          (each = skipped_next(manager, read->group->namespace, each)) != NULL;) {
         const cJSON *spec = json_get(each->object, "spec");
-        if (!str_equal(json_path_str(spec, "updateStrategy", "podDisruptionBudget", NULL), read->name))
+        if (!str_equal(json_str(spec, "updateStrategy", "podDisruptionBudget"), read->name))
             continue;
         replicas += MAX(0, MIN(json_int64_or(spec, "replicas", 1), INT32_MAX));
         sets++;

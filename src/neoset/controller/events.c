@@ -44,8 +44,7 @@ void follow_events(struct controller *controller, struct set_group *group,
     struct set_state *state = group->state;
     char **said = xcalloc(decision->event_count + 1, sizeof(*said));
     size_t count = 0;
-    for (size_t i = 0; i < decision->event_count; i++) {
-        const struct neoset_event *event = &decision->events[i];
+    EACH (event, decision->events, decision->event_count) {
         if (event->after_step >= 0)
             continue;
         char *text = xasprintf("%s %s %s", event->reason, event->name, event->note);
@@ -85,10 +84,9 @@ static bool is_after(const struct after_event *after, enum kube_resource resourc
            str_equal(after->fingerprint, fingerprint);
 }
 
-void follow_step_event(struct controller *controller, struct set_group *group,
-                       const struct neoset_event *event, const struct step_request *step)
+void follow_step_event(struct controller *, struct set_group *group, const struct neoset_event *event,
+                       const struct step_request *step)
 {
-    (void)controller;
     struct set_state *state = group->state;
     struct after_event *after = NULL;
     DL_FOREACH (state->after, after) {

@@ -131,7 +131,7 @@ static void derive_baseline(struct set_history *history, const cJSON *object, in
     if (reason && !str_equal(reason, "InvalidSpec")) {
         cJSON *strategy = json_ensure_object(settings, "updateStrategy");
         json_remove(strategy, "pause");
-        json_add_bool(strategy, "pause", str_equal(json_path_str(object, "status", "phase", NULL), "Paused"));
+        json_add_bool(strategy, "pause", str_equal(json_str(object, "status", "phase"), "Paused"));
     }
     set_baseline(history, observed, settings, NULL);
 }
@@ -140,7 +140,7 @@ static void derive_baseline(struct set_history *history, const cJSON *object, in
 static void load_baseline(struct set_history *history, const struct cached_set *set, const cJSON *object,
                           int64_t observed)
 {
-    CLEANUP_JSON cJSON *stored = parse_or_null(json_path_str(object, "status", STATUS_FIELD, NULL));
+    CLEANUP_JSON cJSON *stored = parse_or_null(json_str(object, "status", STATUS_FIELD));
     json_delete(STEAL(history->running));
     bool is_valid = json_int64_or(stored, "generation", 0) == observed && json_get(stored, "spec");
     history->may_be_scaling = !is_valid;
@@ -181,8 +181,7 @@ static void store_baseline(const struct recording *recording, cJSON *patch)
     if (!history->baseline || json_int64_or(status, "observedGeneration", 0) != history->generation)
         return;
     CLEANUP_JSON cJSON *running = json_new_object();
-    const cJSON *detail = NULL;
-    cJSON_ArrayForEach (detail, history->running)
+    JSON_EACH (detail, history->running)
         if (!shows_finished(recording->set, status, detail->string))
             json_add_item(running, detail->string, shared_part(detail));
     CLEANUP_FREE char *running_text = json_print_sorted(running);
@@ -227,19 +226,19 @@ static void announce(const struct recording *recording, const char *kind, const 
         {HISTORY_KIND_UNDO, "RolledBack", "The template was rolled back", true},
     };
     const struct cached_set *set = recording->set;
-    for (size_t i = 0; i < ARRAY_SIZE(events); i++) {
-        if (!str_equal(kind, events[i].kind))
+    EACH (event, events, ARRAY_SIZE(events)) {
+        if (!str_equal(kind, event->kind))
             continue;
         CLEANUP_BUF struct buf note = BUF_INIT(SIZE_MAX);
-        buf_add_text(&note, events[i].text);
-        if (events[i].has_values)
+        buf_add_text(&note, event->text);
+        if (event->has_values)
             buf_addf(&note, " from %s to %s", json_str(detail, HISTORY_FROM), json_str(detail, HISTORY_TO));
         if (json_str(detail, HISTORY_ACTOR))
             buf_addf(&note, " by field manager %s", json_str(detail, HISTORY_ACTOR));
         buf_add_char(&note, '.');
         event_record_once(recording->controller->recorder,
                           &(struct event_subject){KUBE_NEOSET, set->namespace, set->name, set->uid},
-                          json_int64_or(detail, "generation", 0), events[i].reason, buf_text(&note));
+                          json_int64_or(detail, "generation", 0), event->reason, buf_text(&note));
     }
 }
 
@@ -266,7 +265,7 @@ static void take_edit(const struct recording *recording, const char *kind, const
     /* A patch that comes with the adoption can start a rollout, which is a release of its own. */
     if (change->replaces && !str_equal(kind, "rollout"))
         json_add_str(own, HISTORY_REPLACES, change->replaces);
-    if (str_equal(kind, "rollout") || str_equal(kind, "scale") || str_equal(kind, "resize")) {
+    if (IS_ONE_OF(kind, "rollout", "scale", "resize")) {
         forget_running(recording, kind);
         set_running(recording->history, kind, STEAL(own));
         return;
@@ -285,7 +284,7 @@ static const struct cached_revision *find_revision(const struct recording *recor
 
 static char *first_image(const cJSON *template)
 {
-    const cJSON *containers = json_path(template, "spec", "containers", NULL);
+    const cJSON *containers = json_get(template, "spec", "containers");
     return redact_image(json_str(containers ? containers->child : NULL, "image"));
 }
 
@@ -394,8 +393,7 @@ static void take_generation(const struct recording *recording, const cJSON *prev
     if (baseline) {
         CLEANUP_JSON cJSON *settings = edit_settings(change->spec);
         CLEANUP_JSON cJSON *details = edit_describe_settings(change, json_get(baseline, "spec"), settings);
-        const cJSON *detail = NULL;
-        cJSON_ArrayForEach (detail, details)
+        JSON_EACH (detail, details)
             take_edit(recording, detail->string, detail);
         if (*digest)
             take_template(recording, json_str(baseline, "template"), previous_template, digest);
@@ -470,7 +468,7 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
     if (!set || !set->uid || !str_equal(set->version, kube_object_version(object)))
         return;
     struct set_history *history = history_of(group);
-    const char *stored = json_path_str(object, "status", STATUS_FIELD, NULL);
+    const char *stored = json_str(object, "status", STATUS_FIELD);
     uint64_t stored_hash = stored ? text_hash64(stored) : 0;
     bool is_active = controller_may_plan(controller);
     int64_t observed = set->observed_generation;
@@ -524,8 +522,8 @@ static void annotate_revision(const struct recording *recording, struct step_req
 {
     const cJSON *running = recording->history->running;
     const cJSON *edit = json_get(running, recording->set->generation == 1 ? "scale" : "rollout");
-    const char *chart = json_get(running, "rollout") ? json_path_str(running, "rollout", RELEASE_CHART, NULL)
-                                                     : json_path_str(running, "scale", HISTORY_CHART, NULL);
+    const char *chart = json_get(running, "rollout") ? json_str(running, "rollout", RELEASE_CHART)
+                                                     : json_str(running, "scale", HISTORY_CHART);
     if (json_int64_or(edit, "generation", 0) != recording->set->generation)
         edit = NULL;
     const struct cached_revision *replaced =
@@ -605,10 +603,10 @@ void history_follow(struct controller *controller, struct set_group *group, stru
     if (group->pod_count >= (size_t)group->set->spec.replicas)
         recording.history->may_be_scaling = false;
     bool may_end_first = false;
-    for (size_t i = 0; i < decision->end_count; i++) {
-        may_end_first |= decision->ends[i].before_steps;
-        if (!decision->ends[i].before_steps)
-            take_end(&recording, &decision->ends[i]);
+    EACH (end, decision->ends, decision->end_count) {
+        may_end_first |= end->before_steps;
+        if (!end->before_steps)
+            take_end(&recording, end);
     }
     for (size_t i = 0; i < decision->step_count; i++) {
         if (!json_get(recording.history->running, "scale") && !recording.history->may_be_scaling)

@@ -87,25 +87,22 @@ static int64_t count_primaries(const struct cached_set *set)
 
 static bool has_hooks(const struct cached_set *set)
 {
-    for (size_t i = 0; i < HOOK_KIND_COUNT; i++)
-        if (set->hooks[i].template_text)
-            return true;
-    return false;
+    return ANY(hook, set->hooks, HOOK_KIND_COUNT, hook->template_text);
 }
 
 static int64_t count_running_hooks(const struct cached_set *set)
 {
     int64_t count = 0;
-    for (size_t i = 0; i < set->rollout.hooks.count; i++)
-        count += set->rollout.hooks.items[i].state == HOOK_RUNNING;
+    EACH (hook, set->rollout.hooks.items, set->rollout.hooks.count)
+        count += hook->state == HOOK_RUNNING;
     return has_hooks(set) ? count : UNUSED;
 }
 
 static int64_t count_hook_failures(const struct cached_set *set)
 {
     int64_t most = 0;
-    for (size_t i = 0; i < set->rollout.hooks.count; i++)
-        most = MAX(most, hook_run_failures(&set->rollout.hooks.items[i]));
+    EACH (hook, set->rollout.hooks.items, set->rollout.hooks.count)
+        most = MAX(most, hook_run_failures(hook));
     return has_hooks(set) ? most : UNUSED;
 }
 
@@ -143,8 +140,8 @@ static int64_t has_lost_majority(const struct cached_set *set)
     json_add_item(object, "status", status);
     int64_t ready = json_int64_or(status, "readyReplicas", 0);
     const char *phase = json_str(status, "phase");
-    bool is_rolling_out = (str_equal(phase, "Canary") || str_equal(phase, "RollingOut")) &&
-                          kube_object_condition_is_true(object, "Reconciling");
+    bool is_rolling_out =
+        (IS_ONE_OF(phase, "Canary", "RollingOut")) && kube_object_condition_is_true(object, "Reconciling");
     if (is_rolling_out && members - ready <= set->spec.max_unavailable)
         return false;
     return 2 * ready <= members;
@@ -185,13 +182,13 @@ static void write_databases(const struct controller *controller, struct buf *tex
         {"neoset_set_awaiting_turn", "1 while an update waits for another NeoSet of its order.", awaits_turn},
     };
     bool leads = manager_may_reconcile(controller->manager);
-    for (size_t i = 0; i < ARRAY_SIZE(gauges); i++) {
-        metrics_describe(text, gauges[i].name, "gauge", gauges[i].help);
+    EACH (gauge, gauges, ARRAY_SIZE(gauges)) {
+        metrics_describe(text, gauge->name, "gauge", gauge->help);
         for (const struct set_group *group = controller->store->groups; leads && group;
              group = group->hh.next) {
-            int64_t value = group->set ? gauges[i].value(group->set) : UNUSED;
+            int64_t value = group->set ? gauge->value(group->set) : UNUSED;
             if (value != UNUSED)
-                buf_addf(text, "%s{namespace=\"%s\",name=\"%s\"} %lld\n", gauges[i].name, group->namespace,
+                buf_addf(text, "%s{namespace=\"%s\",name=\"%s\"} %lld\n", gauge->name, group->namespace,
                          group->name, (long long)value);
         }
     }
@@ -223,8 +220,8 @@ void controller_write_metrics(void *context, struct buf *text)
     write_outages(controller, text);
     metrics_write(text, "neoset_pods", "gauge", "Pods known.", (int64_t)controller->store->pod_count);
     int64_t went_back = 0;
-    for (size_t i = 0; i < WATCHED_COUNT; i++)
-        went_back += controller->watched[i].went_back;
+    EACH (item, controller->watched, WATCHED_COUNT)
+        went_back += item->went_back;
     metrics_write(text, "neoset_watch_went_back_total", "counter",
                   "Lists that were older than the cache, as after an etcd restore.", went_back);
     metrics_write(text, "neoset_turns_total", "counter", "NeoSet reconciles.", controller->reconciles);

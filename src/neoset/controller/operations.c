@@ -43,8 +43,7 @@ void follow_ends(struct controller *controller, struct set_group *group,
     static const char *const kinds[] = {"rollout", "scale", "resize"};
     for (size_t i = 0; before_steps && i < ARRAY_SIZE(kinds); i++)
         (void)cancel_if_of_predecessor(controller, group, kinds[i]);
-    for (size_t i = 0; i < decision->end_count; i++) {
-        const struct neoset_operation_end *operation_end = &decision->ends[i];
+    EACH (operation_end, decision->ends, decision->end_count) {
         bool awaits_pods = group->set->waits_for_pods && str_equal(operation_end->kind, "adopt");
         if (operation_end->before_steps != before_steps || awaits_pods ||
             cancel_if_of_predecessor(controller, group, operation_end->kind))
@@ -82,10 +81,8 @@ static void done_search(struct end_search *search)
 
 static bool has_orphaned_helpers(const struct set_group *group)
 {
-    for (size_t i = 0; i < group->helper_count; i++)
-        if (!group->helpers[i].cached->owner_uid && !group->helpers[i].cached->deleting)
-            return true;
-    return false;
+    return ANY(helper, group->helpers, group->helper_count,
+               !helper->cached->owner_uid && !helper->cached->deleting);
 }
 
 /* `kubectl delete --cascade=orphan` keeps the database's pods, and with them the hook and prefetch pods.
@@ -103,8 +100,8 @@ static void drop_orphaned_helpers(struct controller *controller, const struct se
     }
     /* A rejected deletion is retried with a back-off. */
     state->orphans_not_before_boot_us = now_us + kube_backoff_us(controller->env, state->orphans_tried++, -1);
-    for (size_t i = 0; i < group->helper_count; i++) {
-        const struct cached_pod *pod = group->helpers[i].cached;
+    EACH (helper, group->helpers, group->helper_count) {
+        const struct cached_pod *pod = helper->cached;
         bool has_preconditions = pod->uid && pod->version;
         if (pod->owner_uid || pod->deleting || !has_preconditions)
             continue;

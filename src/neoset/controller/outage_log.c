@@ -33,8 +33,7 @@ static bool is_flapping(const struct loss_count *count)
  * image, that failure becomes the outage's reason and is logged after all. */
 static bool was_asked_for(const struct outage *outage)
 {
-    return str_equal(outage->reason, HISTORY_REASON_UPDATING) ||
-           str_equal(outage->reason, HISTORY_REASON_REPLACED);
+    return IS_ONE_OF(outage->reason, HISTORY_REASON_UPDATING, HISTORY_REASON_REPLACED);
 }
 
 static void write_line(const struct controller *controller, const struct tracked_set *tracked,

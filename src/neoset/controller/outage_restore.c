@@ -27,9 +27,7 @@ static void restore_reason(struct outage *outage, const cJSON *detail)
 static void restore_outage(struct tracked_set *tracked, struct outages *outages, int ordinal,
                            const struct journal_entry *note, const cJSON *detail)
 {
-    bool is_end = str_equal(note->action, HISTORY_NOTE_UP) ||
-                  str_equal(note->action, HISTORY_NOTE_PRIMARY_UP) ||
-                  str_equal(note->action, HISTORY_NOTE_OVERLAP_END);
+    bool is_end = IS_ONE_OF(note->action, HISTORY_NOTE_UP, HISTORY_NOTE_PRIMARY_UP, HISTORY_NOTE_OVERLAP_END);
     if (is_end || !detail) {
         outages_restore(outages, ordinal, NULL);
         return;
@@ -94,10 +92,9 @@ static void restore(void *context, const struct journal_entry *note)
         forget_exact_ends(context);
     if (!note->namespace || !tracking_is_own_note(context, note))
         return;
-    if (str_equal(note->action, HISTORY_NOTE_PRIMARY_DOWN) ||
-        str_equal(note->action, HISTORY_NOTE_PRIMARY_UP))
+    if (IS_ONE_OF(note->action, HISTORY_NOTE_PRIMARY_DOWN, HISTORY_NOTE_PRIMARY_UP))
         restore_failover(context, note, false);
-    if (str_equal(note->action, HISTORY_NOTE_OVERLAP) || str_equal(note->action, HISTORY_NOTE_OVERLAP_END))
+    if (IS_ONE_OF(note->action, HISTORY_NOTE_OVERLAP, HISTORY_NOTE_OVERLAP_END))
         restore_failover(context, note, true);
     bool is_down = str_equal(note->action, HISTORY_NOTE_DOWN);
     size_t length = 0;

@@ -211,10 +211,7 @@ void plan_event(struct plan *plan, int after_step, bool warning, const char *rea
     struct neoset_event *event =
         APPEND(out->events, out->event_count,
                (struct neoset_event){.after_step = after_step, .warning = warning, .reason = reason});
-    va_list args;
-    va_start(args, format);
-    event->note = quantity_restore_units(xvasprintf(format, args));
-    va_end(args);
+    event->note = quantity_restore_units(FORMAT_ARGUMENTS(format));
     bool about_pod = slot && slot->pod;
     event->resource = about_pod ? KUBE_POD : KUBE_NEOSET;
     event->name = xstrdup(about_pod ? slot->pod->name : plan->set->name);

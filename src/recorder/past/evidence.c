@@ -56,9 +56,9 @@ static struct past_member *need_member(struct evidence *evidence, struct past_se
 /* NULL if the member has too many. */
 static struct past_pod *need_pod(struct evidence *evidence, struct past_member *member, const char *uid)
 {
-    for (size_t i = 0; i < member->pod_count; i++)
-        if (str_equal(member->pods[i].uid, uid))
-            return &member->pods[i];
+    EACH_MUTABLE (pod, member->pods, member->pod_count)
+        if (str_equal(pod->uid, uid))
+            return pod;
     member->is_cut |= member->pod_count == PODS_MAX;
     return member->is_cut ? NULL
                           : APPEND(member->pods, member->pod_count,
@@ -75,9 +75,9 @@ void evidence_add_set(struct evidence *evidence, const cJSON *object)
     set->created_us = kube_object_created_us(object);
     set->scaled_us = kube_object_generation(object) == 1 ? set->created_us : INT64_MAX;
     /* An entry of the scale subresource has no time. */
-    const cJSON *entries = json_path(object, "metadata", "managedFields", NULL), *entry = NULL;
-    cJSON_ArrayForEach (entry, entries)
-        if (json_path(entry, "fieldsV1", "f:spec", "f:replicas", NULL))
+    const cJSON *entries = json_get(object, "metadata", "managedFields");
+    JSON_EACH (entry, entries)
+        if (json_get(entry, "fieldsV1", "f:spec", "f:replicas"))
             set->scaled_us = MIN(set->scaled_us, time_of(entry, "time") ?: INT64_MAX);
 }
 
@@ -105,8 +105,8 @@ static void add_containers(struct evidence *evidence, struct past_pod *pod, cons
     const cJSON *specs = json_path(object, "spec", is_init ? "initContainers" : "containers", NULL);
     const cJSON *statuses =
         json_path(object, "status", is_init ? "initContainerStatuses" : "containerStatuses", NULL);
-    const cJSON *spec = NULL, *status = NULL;
-    cJSON_ArrayForEach (spec, specs) {
+    const cJSON *status = NULL;
+    JSON_EACH (spec, specs) {
         /* Of the init containers, only a native sidecar keeps running and counts for Ready. */
         if (is_init && !str_equal(json_str(spec, "restartPolicy"), "Always"))
             continue;
@@ -126,7 +126,7 @@ void evidence_read_containers(struct evidence *evidence, struct past_pod *pod, c
     pod->container_count = 0;
     add_containers(evidence, pod, object, false);
     add_containers(evidence, pod, object, true);
-    const cJSON *specs = json_path(object, "spec", "containers", NULL);
+    const cJSON *specs = json_get(object, "spec", "containers");
     CLEANUP_FREE char *image = redact_image(json_str(specs ? specs->child : NULL, "image"));
     pod->image = arena_copy_text(&evidence->arena, image);
 }
@@ -145,7 +145,7 @@ void evidence_add_pod(struct evidence *evidence, const cJSON *object)
         return;
     set->was_neoset |= kube_object_annotation(object, STEP_ANNOTATION) != NULL;
     pod->exists = true;
-    pod->node = arena_copy_text(&evidence->arena, json_path_str(object, "spec", "nodeName", NULL));
+    pod->node = arena_copy_text(&evidence->arena, json_str(object, "spec", "nodeName"));
     pod->revision = arena_copy_text(&evidence->arena, kube_object_label(object, KUBE_REVISION_LABEL));
     pod->is_ready = kube_object_condition_is_true(object, "Ready");
     pod->since_us = kube_object_created_us(object);
@@ -262,7 +262,7 @@ static void take_image(struct past_pod *pod, const char *message)
 
 bool evidence_fits_template(const struct past_pod *pod, const cJSON *template)
 {
-    const cJSON *first = json_path(template, "spec", "containers", NULL);
+    const cJSON *first = json_get(template, "spec", "containers");
     uint64_t hash = text_hash64(json_str(first ? first->child : NULL, "image") ?: "");
     for (size_t i = 0; i < ARRAY_SIZE(pod->pulled_hashes); i++)
         if (pod->pulled_hashes[i] == hash)
@@ -280,7 +280,7 @@ static void add_event_of_pod(struct evidence *evidence, struct past_pod *pod, co
     event.first_us = facts->is_combined ? event.last_us : event.first_us;
     event.target = arena_copy_text(&evidence->arena, facts->container);
     /* Readiness ignores the container of `kubectl debug`. */
-    if (strstr(json_path_str(object, "involvedObject", "fieldPath", NULL) ?: "", "ephemeralContainers"))
+    if (strstr(json_str(object, "involvedObject", "fieldPath") ?: "", "ephemeralContainers"))
         event.kind = PAST_OTHER;
     add_event(&pod->events, event);
     pod->has_birth |= event.kind == PAST_SCHEDULED || str_equal(event.reason, "Unschedulable");
@@ -290,8 +290,8 @@ static void add_event_of_pod(struct evidence *evidence, struct past_pod *pod, co
     pod->until_us = MAX(pod->until_us, facts->last_us);
     if (str_starts_with(reason, "Pull"))
         take_image(pod, facts->message);
-    if (!pod->node && str_equal(json_path_str(object, "source", "component", NULL), "kubelet")) {
-        const char *node = json_path_str(object, "source", "host", NULL) ?: "";
+    if (!pod->node && str_equal(json_str(object, "source", "component"), "kubelet")) {
+        const char *node = json_str(object, "source", "host") ?: "";
         bool is_name =
             *node && strlen(node) <= 253 && !node[strspn(node, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
         pod->node = is_name ? arena_copy_text(&evidence->arena, node) : NULL;
@@ -346,8 +346,7 @@ bool past_set_was_neoset_at(const struct past_set *set, int64_t at_us)
 struct past_event past_events_sum(const struct past_events *events, enum past_kind kind, const char *target)
 {
     struct past_event sum = {.kind = kind};
-    for (size_t i = 0; i < events->count; i++) {
-        const struct past_event *each = &events->items[i];
+    EACH (each, events->items, events->count) {
         if (each->kind != kind || (target && each->target && !str_equal(each->target, target)))
             continue;
         if (sum.count == 0 || each->first_us < sum.first_us) {
@@ -380,9 +379,9 @@ static int by_birth(const void *a, const void *b)
 static void assign_taint(struct past_member *member, struct past_event event, int64_t at_us)
 {
     struct past_pod *evicted = NULL;
-    for (size_t i = 0; i < member->pod_count; i++)
-        if (birth_order_us(&member->pods[i]) < at_us)
-            evicted = &member->pods[i];
+    EACH_MUTABLE (pod, member->pods, member->pod_count)
+        if (birth_order_us(pod) < at_us)
+            evicted = pod;
     event.count = 1;
     event.first_us = event.last_us = at_us;
     if (evicted)
@@ -397,8 +396,7 @@ void evidence_order_pods(const struct evidence *evidence, struct past_member *me
     for (struct past_pod *pod = member->pods; pod < member->pods + member->pod_count; pod++)
         pod->has_birth |= (pod > member->pods && birth_order_us(pod)) ||
                           (pod->exists && pod->since_us >= evidence->events_us);
-    for (size_t i = 0; i < member->taints.count; i++) {
-        const struct past_event *taint = &member->taints.items[i];
+    EACH (taint, member->taints.items, member->taints.count) {
         assign_taint(member, *taint, taint->first_us);
         if (taint->last_us > taint->first_us)
             assign_taint(member, *taint, taint->last_us);
@@ -416,8 +414,7 @@ static void events_done(struct past_events *events)
 static void forget_events_of(struct past_member *member)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < member->pod_count; i++) {
-        struct past_pod *pod = &member->pods[i];
+    EACH_MUTABLE (pod, member->pods, member->pod_count) {
         events_done(&pod->events);
         pod_warnings_done(&pod->warnings);
         pod_warnings_done(&pod->normal);
@@ -448,8 +445,8 @@ static void members_free(struct past_member *table)
     HASH_CLEAR(hh, table);
     for (struct past_member *next = NULL; member; member = next) {
         next = member->hh.next;
-        for (size_t i = 0; i < member->pod_count; i++)
-            free(member->pods[i].containers);
+        EACH (pod, member->pods, member->pod_count)
+            free(pod->containers);
         free(member->pods);
         free(member);
     }

@@ -68,8 +68,7 @@ static char *noted_phrase(const struct converge *converge, const char *text)
     CLEANUP_JSON cJSON *patch = NULL;
     struct buf names = BUF_INIT(NOTED_TEXT_MAX);
     (void)json_parse(text, strlen(text), &patch, NULL);
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, patch) {
+    JSON_EACH (member, patch) {
         buf_addf(&names, "%s%s", names.length > 0 ? ", " : "", member->string);
         int64_t number = 0;
         if (json_node_int64(member, &number))
@@ -228,9 +227,8 @@ void choose_deleted(struct converge *converge)
 /* With a reference to a deleted owner, the garbage collector would delete the StatefulSet and its pods. */
 static void drop_gone_owners(cJSON *body, const cJSON *gone_owners)
 {
-    cJSON *owners = json_path(body, "metadata", "ownerReferences", NULL);
-    const cJSON *gone = NULL;
-    cJSON_ArrayForEach (gone, gone_owners) {
+    cJSON *owners = json_get(body, "metadata", "ownerReferences");
+    JSON_EACH (gone, gone_owners) {
         cJSON *owner = owners ? owners->child : NULL;
         while (owner) {
             cJSON *next = owner->next;
@@ -323,15 +321,14 @@ struct step_request *clean_step(struct converge *converge)
 static bool is_seen(const cJSON *set)
 {
     return json_int64_or(json_get(set, "status"), "observedGeneration", 0) >= kube_object_generation(set) &&
-           json_path_str(set, "status", "updateRevision", NULL);
+           json_str(set, "status", "updateRevision");
 }
 
 /* A pod from before the delete that still exists and that the new StatefulSet has not adopted, or NULL. */
 static const cJSON *find_unadopted_pod(const struct converge *converge)
 {
-    const cJSON *pod = NULL;
     const char *uid = kube_object_uid(converge->snapshot->set);
-    cJSON_ArrayForEach (pod, converge->snapshot->pods) {
+    JSON_EACH (pod, converge->snapshot->pods) {
         const char *name = kube_object_name(pod);
         const cJSON *before = name ? json_get(converge->deletion.pods, name) : NULL;
         if (before && !kube_object_is_deleting(pod) &&
@@ -351,7 +348,7 @@ static char *not_adopted(const struct converge *converge)
         return xasprintf("the StatefulSet controller has not observed %s yet", converge->name);
     if (stray)
         return xasprintf("StatefulSet %s has not adopted %s yet", converge->name, kube_object_name(stray));
-    const char *revision = json_path_str(set, "status", "updateRevision", NULL);
+    const char *revision = json_str(set, "status", "updateRevision");
     const cJSON *object = kube_object_find(converge->snapshot->revisions, revision);
     if (object && !kube_object_is_controlled_by(object, kube_object_uid(set)))
         return xasprintf("StatefulSet %s has not adopted revision %s yet", converge->name, revision);
@@ -364,8 +361,7 @@ static void note_pod_comparison(struct converge *converge)
 {
     const char *uid = kube_object_uid(converge->snapshot->set);
     CLEANUP_JSON cJSON *pods = json_new_array();
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, converge->snapshot->pods)
+    JSON_EACH (pod, converge->snapshot->pods)
         if (kube_object_is_controlled_by(pod, uid) && !kube_object_is_deleting(pod))
             json_append_item(pods, json_copy(pod));
     CLEANUP_FREE char *same = verify_compare(converge->deletion.pods, pods);
@@ -388,11 +384,11 @@ static char *lagging_text(const struct converge *converge)
     const struct volume_items *lagging = &converge->decision.lagging;
     const char *first = NULL;
     int others = 0;
-    for (size_t i = 0; i < lagging->count; i++) {
-        if (!json_get(converge->expansion.refused, lagging->items[i].name))
+    EACH (item, lagging->items, lagging->count) {
+        if (!json_get(converge->expansion.refused, item->name))
             continue;
         others += first != NULL;
-        first = first ? first : lagging->items[i].name;
+        first = first ? first : item->name;
     }
     if (!first)
         return NULL;
@@ -427,7 +423,7 @@ static bool choose_restoring(struct converge *converge)
     const cJSON *backup = converge->backup;
     bool is_half = recreate_is_half(set, backup);
     converge->object = set;
-    if (is_half && !(is_seen(set) && json_path_str(set, "status", "currentRevision", NULL)))
+    if (is_half && !(is_seen(set) && json_str(set, "status", "currentRevision")))
         converge_wait(converge, ADOPTION_POLL_US,
                       xasprintf("the StatefulSet controller has not observed %s yet", converge->name));
     else if (is_half)

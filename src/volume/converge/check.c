@@ -45,8 +45,8 @@ static char *expand_command(const struct converge *converge)
     const struct volume_items *grown = &converge->decision.grown;
     struct buf text = BUF_INIT(SIZE_MAX);
     buf_addf(&text, "neosetctl resize expand sts/%s -n %s", converge->name, converge->namespace);
-    for (size_t i = 0; i < grown->count; i++)
-        buf_addf(&text, " --size %s=%s", grown->items[i].name, grown->items[i].to);
+    EACH (item, grown->items, grown->count)
+        buf_addf(&text, " --size %s=%s", item->name, item->to);
     return buf_take(&text);
 }
 

@@ -141,8 +141,8 @@ char *claim_sizes_before(const struct converge *converge, const struct volume_it
     CLEANUP_JSON cJSON *set = json_copy(converge->options.goal.names_claims ? converge->desired : live);
     for (size_t i = claims->count; i-- > 0;) {
         const cJSON *template =
-            kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), claims->items[i].template);
-        cJSON *requests = json_path(template, "spec", "resources", "requests", NULL);
+            kube_object_find(json_get(set, "spec", "volumeClaimTemplates"), claims->items[i].template);
+        cJSON *requests = json_get(template, "spec", "resources", "requests");
         const cJSON *capacity =
             volume_capacity(kube_object_find(converge->snapshot->claims, claims->items[i].name));
         if (requests && capacity)
@@ -174,10 +174,7 @@ static char *contested_text(const struct volume_item *claim)
 const struct volume_item *find_contested(const struct converge *converge)
 {
     const struct volume_items *claims = &converge->decision.claims;
-    for (size_t i = 0; i < claims->count; i++)
-        if (is_contested(converge, &claims->items[i]))
-            return &claims->items[i];
-    return NULL;
+    return FIND(claim, claims->items, claims->count, is_contested(converge, claim));
 }
 
 void refuse_contested(struct converge *converge, const struct volume_item *claim)
@@ -239,10 +236,7 @@ void expand_rejected(struct converge *converge, const char *words)
 static const struct volume_item *find_lagging(const struct converge *converge)
 {
     const struct volume_items *lagging = &converge->decision.lagging;
-    for (size_t i = 0; i < lagging->count; i++)
-        if (!json_get(converge->expansion.refused, lagging->items[i].name))
-            return &lagging->items[i];
-    return NULL;
+    return FIND(item, lagging->items, lagging->count, !json_get(converge->expansion.refused, item->name));
 }
 
 /* Whether another client has changed the request again. The PVC is then skipped, and reported at the end. */

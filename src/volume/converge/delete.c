@@ -11,8 +11,7 @@
 static cJSON *pods_of(const struct converge *converge, const char *uid)
 {
     cJSON *pods = json_new_array();
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, converge->snapshot->pods)
+    JSON_EACH (pod, converge->snapshot->pods)
         if (kube_object_is_controlled_by(pod, uid))
             json_append_item(pods, json_copy(pod));
     return pods;
@@ -30,7 +29,7 @@ struct step_request *back_up_step(struct converge *converge)
     request->body = backup_object(converge->checks.manifest);
     backup_put_pods(request->body, converge->deletion.pods);
     backup_put_claims(request->body, converge->own_claims);
-    const char *service = json_path_str(converge->checks.manifest, "spec", "serviceName", NULL);
+    const char *service = json_str(converge->checks.manifest, "spec", "serviceName");
     if (service && converge->snapshot->service == SERVICE_EXISTS)
         json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), BACKUP_SERVICE,
                      service);

@@ -13,13 +13,13 @@
 
 bool drive_scope_take_set(struct drive *drive)
 {
-    const cJSON *set = drive->trees[SNAPSHOT_SET], *label = NULL;
+    const cJSON *set = drive->trees[SNAPSHOT_SET];
     if (drive->lists_all)
         return true;
     if (!set)
         return drive->selector != NULL;
     struct buf text = BUF_INIT(SIZE_MAX);
-    cJSON_ArrayForEach (label, json_path(set, "spec", "selector", "matchLabels", NULL))
+    JSON_EACH (label, json_get(set, "spec", "selector", "matchLabels"))
         if (label->string && cJSON_IsString(label))
             buf_addf(&text, "%s%s=%s", text.length > 0 ? "," : "", label->string, label->valuestring);
     free(drive->selector);
@@ -32,8 +32,7 @@ bool drive_scope_take_set(struct drive *drive)
 static bool may_share_names(const struct drive *drive, const cJSON *set)
 {
     const char *name = drive->options.converge.name;
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, json_path(set, "spec", "volumeClaimTemplates", NULL)) {
+    JSON_EACH (template, json_get(set, "spec", "volumeClaimTemplates")) {
         CLEANUP_FREE char *stem = xasprintf("%s-%s", kube_object_name(template) ?: "", name);
         for (const char *dash = strchr(stem, '-'); dash; dash = strchr(dash + 1, '-'))
             if (!str_equal(dash + 1, name) &&

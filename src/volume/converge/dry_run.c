@@ -16,8 +16,7 @@
 static cJSON *managers_of(const cJSON *metadata)
 {
     cJSON *managers = json_new_array();
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_get(metadata, "managedFields"))
+    JSON_EACH (entry, json_get(metadata, "managedFields"))
         if (!str_equal(json_str(entry, "subresource"), "status"))
             json_append_item(managers, json_copy(entry));
     return managers;

@@ -53,7 +53,7 @@ static char *name_of(const struct converge *converge, enum kube_resource resourc
         return xstrdup(converge->name);
     if (resource == KUBE_REVISION)
         return backup_name(converge->checks.manifest);
-    int64_t start = json_int64_or(json_path(converge->checks.manifest, "spec", "ordinals", NULL), "start", 0);
+    int64_t start = json_int64_or(json_get(converge->checks.manifest, "spec", "ordinals"), "start", 0);
     return xasprintf("%s-%" PRId64, converge->name, start);
 }
 

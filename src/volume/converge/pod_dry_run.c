@@ -28,12 +28,12 @@ static int compare_ages(const void *a, const void *b)
  * likely to predate an admission rule. */
 static void queue_pods(struct converge *converge)
 {
-    const cJSON *pods = converge->snapshot->pods, *pod = NULL;
+    const cJSON *pods = converge->snapshot->pods;
     struct pod_queue *queue = &converge->pod_check.queue;
     free(queue->items);
     *queue =
         (struct pod_queue){.items = xcalloc((size_t)cJSON_GetArraySize(pods) + 1, sizeof(*queue->items))};
-    cJSON_ArrayForEach (pod, pods) {
+    JSON_EACH (pod, pods) {
         if (!orphan_check_is_due(converge->snapshot->set, pod, converge->pod_check.passed))
             continue;
         queue->items[queue->count] = (struct queued_pod){pod, kube_object_created_us(pod), queue->count};

@@ -12,12 +12,12 @@
 char *converge_unsettled_phrase(const struct converge *converge, bool allows_unready)
 {
     const cJSON *set = converge->snapshot->set;
-    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
+    const cJSON *strategy = json_get(set, "spec", "updateStrategy");
     bool on_delete = str_equal(json_str(strategy, "type"), "OnDelete");
     return pods_unsettled_phrase(&(struct pods_settled_input){
         .set = set,
         .pods = converge->snapshot->pods,
-        .revision = on_delete ? NULL : json_path_str(set, "status", "updateRevision", NULL),
+        .revision = on_delete ? NULL : json_str(set, "status", "updateRevision"),
         .partition = json_int64_or(json_get(strategy, "rollingUpdate"), "partition", 0),
         .allows_unready = allows_unready,
         .now_us = converge_server_us(converge)});
@@ -33,8 +33,7 @@ struct readiness {
 
 static bool is_failing(const struct converge *converge, const cJSON *pod)
 {
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_path(pod, "status", "containerStatuses", NULL)) {
+    JSON_EACH (container, json_get(pod, "status", "containerStatuses")) {
         const char *reason = kube_container_waiting_reason(container);
         if (reason && str_ends_with(reason, "BackOff"))
             return true;
@@ -48,11 +47,11 @@ static bool is_failing(const struct converge *converge, const cJSON *pod)
 
 static struct readiness read_readiness(const struct converge *converge)
 {
-    const cJSON *set = converge->snapshot->set, *pod = NULL;
-    const char *revision = json_path_str(set, "status", "updateRevision", NULL);
+    const cJSON *set = converge->snapshot->set;
+    const char *revision = json_str(set, "status", "updateRevision");
     struct readiness found = {0};
     int64_t ready = 0;
-    cJSON_ArrayForEach (pod, converge->snapshot->pods) {
+    JSON_EACH (pod, converge->snapshot->pods) {
         if (!kube_object_is_controlled_by(pod, kube_object_uid(set)) || kube_object_is_deleting(pod))
             continue;
         if (kube_object_condition_is_true(pod, "Ready")) {
@@ -100,10 +99,9 @@ static void wait_for_rollout(struct converge *converge, const struct readiness *
 {
     const cJSON *spec = json_get(converge->snapshot->set, "spec");
     bool is_ordered = !str_equal(json_str(spec, "podManagementPolicy"), "Parallel") &&
-                      !str_equal(json_path_str(spec, "updateStrategy", "type", NULL), "OnDelete");
-    bool is_rolling_out =
-        !str_equal(json_path_str(converge->snapshot->set, "status", "updateRevision", NULL),
-                   json_path_str(converge->snapshot->set, "status", "currentRevision", NULL));
+                      !str_equal(json_str(spec, "updateStrategy", "type"), "OnDelete");
+    bool is_rolling_out = !str_equal(json_str(converge->snapshot->set, "status", "updateRevision"),
+                                     json_str(converge->snapshot->set, "status", "currentRevision"));
     if (withholds_template(converge) && is_rolling_out && pods->failing)
         converge_end(
             converge, ERROR_FAILED,

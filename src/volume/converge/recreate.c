@@ -11,27 +11,23 @@ enum { SIZES_MAX = 1 << 16 };
 
 static cJSON *templates_of(const cJSON *set)
 {
-    return json_path(set, "spec", "volumeClaimTemplates", NULL);
+    return json_get(set, "spec", "volumeClaimTemplates");
 }
 
 static const char *name_of(const cJSON *template)
 {
-    return json_path_str(template, "metadata", "name", NULL);
+    return json_str(template, "metadata", "name");
 }
 
 static const cJSON *find_template(const cJSON *set, const char *name)
 {
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(set))
-        if (name && str_equal(name_of(template), name))
-            return template;
-    return NULL;
+    return JSON_FIND(template, templates_of(set), name && str_equal(name_of(template), name));
 }
 
 /* A size may be a bare number. */
 static const cJSON *size_node(const cJSON *template)
 {
-    return json_path(template, "spec", "resources", "requests", "storage", NULL);
+    return json_get(template, "spec", "resources", "requests", "storage");
 }
 
 const char *recreate_size(const cJSON *template)
@@ -57,8 +53,7 @@ static bool is_larger(const cJSON *size, const cJSON *than)
 
 static void take_sizes(cJSON *set, const cJSON *declared, bool only_larger)
 {
-    cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(set)) {
+    JSON_EACH_MUTABLE (template, templates_of(set)) {
         const cJSON *size = size_node(find_template(declared, name_of(template)));
         if (size && (!only_larger || is_larger(size, size_node(template))))
             put_size(template, size);
@@ -84,8 +79,7 @@ void recreate_hold_back(cJSON *set, const cJSON *live)
         json_add_int64(json_add_object(spec, "ordinals"), "start", start);
     }
     if (str_equal(json_str(policy, "whenDeleted"), "Delete") &&
-        !str_equal(json_path_str(live_spec, "persistentVolumeClaimRetentionPolicy", "whenDeleted", NULL),
-                   "Delete"))
+        !str_equal(json_str(live_spec, "persistentVolumeClaimRetentionPolicy", "whenDeleted"), "Delete"))
         json_set_str(policy, "whenDeleted", "Retain");
 }
 
@@ -104,8 +98,7 @@ bool recreate_has_sizes(const cJSON *set, const cJSON *declared)
 char *recreate_sizes_text(const cJSON *set)
 {
     struct buf text = BUF_INIT(SIZES_MAX);
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(set)) {
+    JSON_EACH (template, templates_of(set)) {
         const cJSON *node = size_node(template);
         CLEANUP_FREE char *number = node && !cJSON_IsString(node) ? json_print(node) : NULL;
         const char *size = recreate_size(template);
@@ -171,12 +164,11 @@ static bool is_canary(const cJSON *backup)
 {
     const cJSON *manifest = backup_manifest(backup);
     CLEANUP_JSON cJSON *again = backup_recreation(backup);
-    const cJSON *strategy = json_path(again, "spec", "updateStrategy", NULL);
-    const char *current = json_path_str(manifest, "status", "currentRevision", NULL);
-    const char *update = json_path_str(manifest, "status", "updateRevision", NULL);
-    bool has_newer =
-        !str_equal(current, update) || !json_equal(json_path(again, "spec", "template", NULL),
-                                                   json_path(manifest, "spec", "template", NULL));
+    const cJSON *strategy = json_get(again, "spec", "updateStrategy");
+    const char *current = json_str(manifest, "status", "currentRevision");
+    const char *update = json_str(manifest, "status", "updateRevision");
+    bool has_newer = !str_equal(current, update) ||
+                     !json_equal(json_get(again, "spec", "template"), json_get(manifest, "spec", "template"));
     return str_equal(json_str(strategy, "type"), "RollingUpdate") &&
            json_int64_or(json_get(strategy, "rollingUpdate"), "partition", 0) > 0 && current && update &&
            has_newer;
@@ -185,14 +177,14 @@ static bool is_canary(const cJSON *backup)
 /* The revision that a two-step recreation starts with (recreate.h). */
 static const char *first_revision(const cJSON *backup)
 {
-    return json_path_str(backup_manifest(backup), "status", "currentRevision", NULL);
+    return json_str(backup_manifest(backup), "status", "currentRevision");
 }
 
 /* That revision's pod template, or NULL if the revision is gone. The caller frees it. */
 static cJSON *first_template(const cJSON *backup, const cJSON *revisions)
 {
     const cJSON *revision = kube_object_find(revisions, first_revision(backup));
-    const cJSON *found = json_path(revision, "data", "spec", "template", NULL);
+    const cJSON *found = json_get(revision, "data", "spec", "template");
     cJSON *template = found ? json_copy(found) : NULL;
     json_remove(template, "$patch");
     return template;
@@ -220,7 +212,7 @@ bool recreate_is_half(const cJSON *set, const cJSON *backup)
 {
     /* Without the step annotation, OnDelete is the choice of the user who created the StatefulSet. */
     return is_canary(backup) && kube_object_annotation(set, STEP_ANNOTATION) &&
-           str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete");
+           str_equal(json_str(set, "spec", "updateStrategy", "type"), "OnDelete");
 }
 
 static void add_replaced(cJSON *spec, const char *key, const cJSON *from)
@@ -234,8 +226,8 @@ cJSON *recreate_second(const cJSON *set, const cJSON *backup, const cJSON *revis
 {
     CLEANUP_JSON cJSON *whole = backup_recreation(backup);
     CLEANUP_JSON cJSON *was = first_template(backup, revisions);
-    cJSON *template = json_path(whole, "spec", "template", NULL);
-    const cJSON *live = json_path(set, "spec", "template", NULL);
+    cJSON *template = json_get(whole, "spec", "template");
+    const cJSON *live = json_get(set, "spec", "template");
     if (cJSON_IsObject(template) && cJSON_IsObject(was) && cJSON_IsObject(live))
         json_carry(template, was, live);
     cJSON *body = json_new_object();
@@ -247,7 +239,7 @@ cJSON *recreate_second(const cJSON *set, const cJSON *backup, const cJSON *revis
 
 static const cJSON *managers_of(const cJSON *backup)
 {
-    const cJSON *managers = json_path(backup_manifest(backup), "metadata", "managedFields", NULL);
+    const cJSON *managers = json_get(backup_manifest(backup), "metadata", "managedFields");
     return cJSON_IsArray(managers) && managers->child ? managers : NULL;
 }
 
@@ -258,18 +250,16 @@ bool recreate_needs_managers(const cJSON *set, const cJSON *backup)
 
 const char *recreate_applier(const cJSON *set)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
+    JSON_EACH (entry, json_get(set, "metadata", "managedFields"))
         if (str_equal(json_str(entry, "operation"), "Apply") && json_str(entry, "manager") &&
-            json_path(entry, "fieldsV1", "f:spec", "f:volumeClaimTemplates", NULL))
+            json_get(entry, "fieldsV1", "f:spec", "f:volumeClaimTemplates"))
             return json_str(entry, "manager");
     return NULL;
 }
 
 static bool has_only(const cJSON *object, const char *key)
 {
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, object)
+    JSON_EACH (member, object)
         if (!str_equal(member->string, key) && !str_equal(member->string, "."))
             return false;
     return json_get(object, key) != NULL;
@@ -279,7 +269,7 @@ static bool has_only(const cJSON *object, const char *key)
 static bool owns_our_key_alone(const cJSON *entry)
 {
     const cJSON *fields = json_get(entry, "fieldsV1");
-    const cJSON *annotations = json_path(fields, "f:metadata", "f:annotations", NULL);
+    const cJSON *annotations = json_get(fields, "f:metadata", "f:annotations");
     return has_only(fields, "f:metadata") && has_only(json_get(fields, "f:metadata"), "f:annotations") &&
            has_only(annotations, "f:" STEP_ANNOTATION);
 }
@@ -287,8 +277,7 @@ static bool owns_our_key_alone(const cJSON *entry)
 static cJSON *managers_body(const cJSON *managers)
 {
     cJSON *kept = managers ? json_new_array() : NULL;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, managers)
+    JSON_EACH (entry, managers)
         if (!owns_our_key_alone(entry))
             json_append_item(kept, json_copy(entry));
     return json_make("{metadata: {managedFields: %p, annotations: {%s: null}}}", kept, STEP_ANNOTATION);
@@ -301,7 +290,7 @@ cJSON *recreate_managers(const cJSON *backup)
 
 cJSON *recreate_clean(const cJSON *set)
 {
-    return managers_body(json_path(set, "metadata", "managedFields", NULL));
+    return managers_body(json_get(set, "metadata", "managedFields"));
 }
 
 char *recreate_changed_fields(const cJSON *desired, const cJSON *live)

@@ -165,8 +165,7 @@ bool choose_end_of_retention(struct converge *converge)
         return false;
     if (choose_in(converge, CONVERGE_END_RETENTION, snapshot->claims))
         return true;
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, snapshot->claims) {
+    JSON_EACH (claim, snapshot->claims) {
         CLEANUP_JSON cJSON *patch = patch_of(converge, CONVERGE_END_RETENTION, claim);
         if (patch || !is_our_retention(converge, claim))
             continue;

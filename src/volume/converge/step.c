@@ -17,8 +17,7 @@ static cJSON *operation_detail(const struct converge *converge)
     if (converge->mode.is_declared)
         sizes_describe(converge->backup ? backup_manifest(converge->backup) : converge->snapshot->set,
                        detail);
-    for (size_t i = 0; i < converge->decision.grown.count; i++) {
-        const struct volume_item *template = &converge->decision.grown.items[i];
+    EACH (template, converge->decision.grown.items, converge->decision.grown.count) {
         CLEANUP_FREE char *path =
             xasprintf("spec.volumeClaimTemplates[%s].spec.resources.requests.storage", template->name);
         CLEANUP_FREE char *from = quantity_restore_units(xstrdup_or_null(template->from));

@@ -26,15 +26,12 @@ static bool matches_scope(const struct volume_item *claim, const char *scope, co
 
 static bool is_in_scope(const cJSON *quota, const struct volume_item *claim)
 {
-    const cJSON *scope = NULL;
-    cJSON_ArrayForEach (scope, json_path(quota, "spec", "scopes", NULL))
+    JSON_EACH (scope, json_get(quota, "spec", "scopes"))
         if (!matches_scope(claim, scope->valuestring, "Exists", NULL))
             return false;
-    cJSON_ArrayForEach (scope, json_path(quota, "spec", "scopeSelector", "matchExpressions", NULL))
-        if (!matches_scope(claim, json_str(scope, "scopeName"), json_str(scope, "operator"),
-                           json_get(scope, "values")))
-            return false;
-    return true;
+    return !JSON_ANY(scope, json_get(quota, "spec", "scopeSelector", "matchExpressions"),
+                     !matches_scope(claim, json_str(scope, "scopeName"), json_str(scope, "operator"),
+                                    json_get(scope, "values")));
 }
 
 /* The total added storage of the quota's PVCs of one StorageClass, or of all if class is NULL. */
@@ -42,8 +39,7 @@ static struct quantity growth_of_class(const cJSON *quota, const struct volume_i
                                        const char *class, size_t class_length)
 {
     struct quantity sum = {.format = QUANTITY_BINARY};
-    for (size_t i = 0; i < claims->count; i++) {
-        const struct volume_item *claim = &claims->items[i];
+    EACH (claim, claims->items, claims->count) {
         bool counts = !class || (claim->class && strlen(claim->class) == class_length &&
                                  memcmp(claim->class, class, class_length) == 0);
         if (counts && is_in_scope(quota, claim) && quantity_compare(&claim->to_size, &claim->from_size) > 0)
@@ -55,7 +51,7 @@ static struct quantity growth_of_class(const cJSON *quota, const struct volume_i
 static bool read(const cJSON *status, const char *part, const char *name, struct quantity *ret)
 {
     CLEANUP_FREE char *text = NULL;
-    const cJSON *node = json_get(json_get(status, part), name);
+    const cJSON *node = json_get(status, part, name);
     return node && quantity_read(node, ret, &text, NULL) == 0;
 }
 
@@ -86,12 +82,10 @@ static void look_at(const cJSON *quota, const char *name, const struct quantity 
 char *quota_shortage(const cJSON *quotas, const struct volume_items *claims)
 {
     struct buf text = BUF_INIT(TEXT_MAX);
-    const cJSON *quota = NULL;
-    cJSON_ArrayForEach (quota, quotas) {
-        const cJSON *limit = NULL;
+    JSON_EACH (quota, quotas) {
         if (!kube_object_name(quota))
             continue;
-        cJSON_ArrayForEach (limit, json_path(quota, "status", "hard", NULL)) {
+        JSON_EACH (limit, json_get(quota, "status", "hard")) {
             const char *name = limit->string;
             bool is_of_class = str_ends_with(name, of_class);
             if (!is_of_class && strcmp(name, storage) != 0)

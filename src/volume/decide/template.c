@@ -31,10 +31,7 @@ static char *read_size(const cJSON *node, struct volume_template *template)
 
 static bool is_there_before(const struct volume_templates *templates, const char *name)
 {
-    for (size_t i = 0; i < templates->count; i++)
-        if (str_equal(templates->items[i].name, name))
-            return true;
-    return false;
+    return ANY(template, templates->items, templates->count, str_equal(template->name, name));
 }
 
 static void read_template(const cJSON *node, size_t place, bool declared, struct volume_templates *ret,
@@ -51,7 +48,7 @@ static void read_template(const cJSON *node, size_t place, bool declared, struct
         add_bad(bad, declared, template.name, "metadata.name", template.name,
                 xasprintf("%sthe template name is used twice", whose));
     CLEANUP_FREE char *problem =
-        read_size(json_path(node, "spec", "resources", "requests", "storage", NULL), &template);
+        read_size(json_get(node, "spec", "resources", "requests", "storage"), &template);
     if (problem)
         add_bad(bad, declared, template.name, SIZE_FIELD, template.text, xasprintf("%s%s", whose, problem));
     APPEND(ret->items, ret->count, template);
@@ -61,23 +58,22 @@ void volume_templates_read(const cJSON *set, bool declared, struct volume_templa
                            struct volume_items *bad)
 {
     *ret = (struct volume_templates){0};
-    const cJSON *list = json_path(set, "spec", "volumeClaimTemplates", NULL);
+    const cJSON *list = json_get(set, "spec", "volumeClaimTemplates");
     if (list && !cJSON_IsArray(list) && !cJSON_IsNull(list)) {
         const char *name = kube_object_name(set);
         add_bad(bad, declared, name ? name : "", "spec.volumeClaimTemplates", NULL,
                 xstrdup("must be a list"));
         return;
     }
-    const cJSON *node;
     size_t place = 0;
-    cJSON_ArrayForEach (node, list)
+    JSON_EACH (node, list)
         read_template(node, place++, declared, ret, bad);
 }
 
 void volume_templates_done(struct volume_templates *templates)
 {
-    for (size_t i = 0; i < templates->count; i++)
-        free(templates->items[i].text);
+    EACH (template, templates->items, templates->count)
+        free(template->text);
     free(templates->items);
     *templates = (struct volume_templates){0};
 }
@@ -85,9 +81,9 @@ void volume_templates_done(struct volume_templates *templates)
 static void add_missing(const struct volume_templates *of, const struct volume_templates *in,
                         const char *problem, struct volume_items *changed)
 {
-    for (size_t i = 0; i < of->count; i++)
-        if (!is_there_before(in, of->items[i].name))
-            volume_items_add(changed, of->items[i].name)->problem = xstrdup(problem);
+    EACH (item, of->items, of->count)
+        if (!is_there_before(in, item->name))
+            volume_items_add(changed, item->name)->problem = xstrdup(problem);
 }
 
 /* The name of the next template of `of`, from *place on, that `in` has too, or NULL. */
@@ -207,12 +203,11 @@ static char *path_of(const char *path, const char *key)
 static void compare_members(const cJSON *live, const cJSON *declared, const char *path, const char *template,
                             struct volume_items *changed)
 {
-    const cJSON *member;
-    cJSON_ArrayForEach (member, live) {
+    JSON_EACH (member, live) {
         CLEANUP_FREE char *inner = path_of(path, member->string);
         compare_values(member, json_get(declared, member->string), inner, template, changed);
     }
-    cJSON_ArrayForEach (member, declared) {
+    JSON_EACH (member, declared) {
         if (json_get(live, member->string))
             continue;
         CLEANUP_FREE char *inner = path_of(path, member->string);

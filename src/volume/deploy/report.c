@@ -189,8 +189,8 @@ static void report_claims(struct sized_set *set, const struct sizes_progress *pr
     /* The journal notes each expanded PVC under the operation that patched it. That operation may have ended
      * by now: the run that finds the PVCs expanded may also recreate the StatefulSet. */
     int64_t operation = open ? open->seq : set->awaits_volumes ? set->operation : 0;
-    const cJSON *capacities = operation ? progress->survey.capacities : NULL, *pvc = NULL;
-    cJSON_ArrayForEach (pvc, capacities)
+    const cJSON *capacities = operation ? progress->survey.capacities : NULL;
+    JSON_EACH (pvc, capacities)
         notice_record_expansion(set->reconciler->manager,
                                 &(struct kube_ref){KUBE_STATEFULSET, set->namespace, set->name}, operation,
                                 pvc->string, pvc->valuestring);

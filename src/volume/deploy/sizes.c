@@ -25,7 +25,7 @@ static char *trimmed(char *text)
 
 static const cJSON *templates_of(const cJSON *set)
 {
-    return json_path(set, "spec", "volumeClaimTemplates", NULL);
+    return json_get(set, "spec", "volumeClaimTemplates");
 }
 
 /* Adds one TEMPLATE=SIZE to `declared`. Returns what is wrong with it, or NULL. An error never quotes the
@@ -124,7 +124,7 @@ bool sizes_exceed(const cJSON *live, const cJSON *manifest)
 bool sizes_allow_recreation(const cJSON *set)
 {
     return kube_object_annotation(set, SIZES_BY_ANNOTATION) &&
-           cJSON_GetArraySize(json_path(set, "metadata", "ownerReferences", NULL)) == 0;
+           cJSON_GetArraySize(json_get(set, "metadata", "ownerReferences")) == 0;
 }
 
 char *sizes_version(const cJSON *set)
@@ -140,9 +140,8 @@ char *sizes_version(const cJSON *set)
 static const char *declarer_of(const cJSON *set)
 {
     const char *by = kube_object_annotation(set, SIZES_BY_ANNOTATION);
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
-        if (!by && json_path(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" SIZES_ANNOTATION, NULL))
+    JSON_EACH (entry, json_get(set, "metadata", "managedFields"))
+        if (!by && json_get(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" SIZES_ANNOTATION))
             by = json_str(entry, "manager");
     return by;
 }
@@ -159,8 +158,7 @@ void sizes_describe(const cJSON *set, cJSON *detail)
 
 void sizes_remember(cJSON *set, const cJSON *live)
 {
-    const cJSON *old = NULL;
-    cJSON_ArrayForEach (old, templates_of(live)) {
+    JSON_EACH (old, templates_of(live)) {
         const cJSON *new = kube_object_find(templates_of(set), kube_object_name(old));
         if (volume_size_compare(volume_request(new), volume_request(old)) <= 0)
             continue;

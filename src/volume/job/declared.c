@@ -20,7 +20,7 @@ static void copy_member(cJSON *to, const cJSON *from, const char *key)
 
 static int check_size(const char *set, const char *name, const cJSON *spec, struct error **err)
 {
-    const cJSON *size = json_path(spec, "resources", "requests", "storage", NULL);
+    const cJSON *size = json_get(spec, "resources", "requests", "storage");
     CLEANUP_FREE char *text = NULL;
     CLEANUP_ERROR struct error *own = NULL;
     struct quantity quantity;
@@ -84,8 +84,7 @@ int volume_declared_add(cJSON *array, const cJSON *set, struct error **err)
     copy_member(declared, spec, "selector");
     copy_member(declared, spec, "replicas");
     cJSON *shown = json_add_array(declared, "volumeClaimTemplates");
-    const cJSON *template;
-    cJSON_ArrayForEach (template, templates) {
+    JSON_EACH (template, templates) {
         r = add_template(shown, name, template, err);
         if (r < 0)
             return r;

@@ -95,8 +95,7 @@ static int refuse(const char *whose, const char *path, const cJSON *node, enum t
 static int check_members(const char *whose, const char *path, const cJSON *node, struct error **err)
 {
     int i = 0;
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, node) {
+    JSON_EACH (member, node) {
         CLEANUP_FREE char *at =
             cJSON_IsArray(node) ? xasprintf("%s[%d]", path, i++) : xasprintf("%s.%s", path, member->string);
         if (!cJSON_IsString(member))

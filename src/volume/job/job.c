@@ -66,8 +66,7 @@ static bool is_image(const char *text)
 
 static int check_labels(const cJSON *labels, struct error **err)
 {
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, labels) {
+    JSON_EACH (label, labels) {
         if (!is_label_name(label->string) || !cJSON_IsString(label) || !is_label_word(label->valuestring))
             return error_set(
                 err, ERROR_USAGE,
@@ -83,7 +82,6 @@ static int check_labels(const cJSON *labels, struct error **err)
 
 static int check(const struct volume_job *job, const char *base, struct error **err)
 {
-    const cJSON *secret = NULL, *set = NULL;
     if (!job->namespace || !is_name(job->namespace, false, LABEL_MAX))
         return error_set(err, ERROR_INVALID, "%.80s is not a valid namespace name",
                          job->namespace && *job->namespace ? job->namespace : "an empty name");
@@ -94,11 +92,11 @@ static int check(const struct volume_job *job, const char *base, struct error **
             job->unit, LABEL_MAX - HASH_DIGITS - 2 - strlen(VOLUME_JOB_NAME));
     if (job->image && !is_image(job->image))
         return error_set(err, ERROR_USAGE, "--image \"%.80s\" is not a valid image reference", job->image);
-    cJSON_ArrayForEach (secret, job->secrets)
+    JSON_EACH (secret, job->secrets)
         if (!cJSON_IsString(secret) || !is_name(secret->valuestring, true, SUBDOMAIN_MAX))
             return error_set(err, ERROR_USAGE, "--pull-secret %.80s is not a valid Secret name",
                              cJSON_IsString(secret) ? secret->valuestring : "");
-    cJSON_ArrayForEach (set, job->declared)
+    JSON_EACH (set, job->declared)
         if (!is_name(json_str(set, "name"), true, SUBDOMAIN_MAX))
             return error_set(err, ERROR_INVALID, "%.80s is not a valid StatefulSet name",
                              json_str(set, "name"));
@@ -120,8 +118,7 @@ static cJSON *add_object(cJSON *array, const struct volume_job *job, const char 
     cJSON *labels = json_add_object(json_get(object, "metadata"), "labels");
     if (own_label)
         json_add_str(labels, VOLUME_JOB_LABEL, own_label);
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, job->labels)
+    JSON_EACH (label, job->labels)
         json_add_str(labels, label->string, label->valuestring);
     return object;
 }
@@ -132,8 +129,7 @@ static void add_account(cJSON *array, const struct volume_job *job, const char *
     if (cJSON_GetArraySize(job->secrets) == 0)
         return;
     cJSON *secrets = json_add_array(account, "imagePullSecrets");
-    const cJSON *secret = NULL;
-    cJSON_ArrayForEach (secret, job->secrets)
+    JSON_EACH (secret, job->secrets)
         json_append_item(secrets, json_make("{name: %s}", secret->valuestring));
 }
 
@@ -142,8 +138,7 @@ static void add_account(cJSON *array, const struct volume_job *job, const char *
 static void add_role(cJSON *array, const struct volume_job *job, const char *base)
 {
     cJSON *names = json_new_array();
-    const cJSON *set = NULL;
-    cJSON_ArrayForEach (set, job->declared)
+    JSON_EACH (set, job->declared)
         json_append_str(names, json_str(set, "name"));
     cJSON *rules =
         json_make("[{apiGroups: [apps], resources: [statefulsets], resourceNames: %p, verbs: [get, delete]},"

@@ -77,8 +77,7 @@ static void link_downs(const struct noted_states *member, struct member_down *do
 
 static void link_outages(const struct members *members, const struct notes *notes)
 {
-    for (size_t i = 0; i < notes->outage_count; i++) {
-        const struct pod_outage *outage = &notes->outages[i];
+    EACH (outage, notes->outages, notes->outage_count) {
         const struct noted_states *member = find_member(members, outage);
         if (!member || outage->is_past || outage->lacks_note)
             continue;
@@ -288,9 +287,9 @@ void members_make_outages(struct members *members, const struct audit_filter *ra
     CLEANUP_FREE size_t *row_counts = xcalloc(notes->outage_count + 1, sizeof *row_counts);
     struct making making = {members, range, notes, .row_counts = row_counts};
     link_outages(members, notes);
-    for (size_t i = 0; i < members->workload_count; i++)
-        for (size_t k = 0; k < members->workloads[i].member_count; k++)
-            add_rows(&making, &members->workloads[i], &members->workloads[i].members[k]);
+    EACH_MUTABLE (workload, members->workloads, members->workload_count)
+        EACH_MUTABLE (member, workload->members, workload->member_count)
+            add_rows(&making, workload, member);
     for (size_t i = 0; i < notes->outage_count; i++)
         settle_note(&making, &notes->outages[i], row_counts[i]);
     free(notes->outages);

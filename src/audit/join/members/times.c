@@ -8,8 +8,8 @@ static int64_t newest_timestamp_us(const struct noted_state *note)
 {
     int64_t newest_us = MAX(note->created_us, note->deleted_us);
     newest_us = MAX(newest_us, note->ready_us);
-    for (size_t i = 0; i < note->container_count; i++)
-        newest_us = MAX(newest_us, note->containers[i].finished_us);
+    EACH (container, note->containers, note->container_count)
+        newest_us = MAX(newest_us, container->finished_us);
     return newest_us;
 }
 
@@ -40,9 +40,9 @@ void members_correct_times(struct noted_state *notes, size_t count)
     follow_clock(notes, count);
     /* With a clock that is ahead, a new pod's timestamp can precede the old pod's absence. */
     int64_t latest_us = 0;
-    for (size_t i = 0; i < count; i++)
-        if (!notes[i].is_repeated)
-            latest_us = notes[i].since_us = MAX(notes[i].since_us, latest_us);
+    EACH_MUTABLE (note, notes, count)
+        if (!note->is_repeated)
+            latest_us = note->since_us = MAX(note->since_us, latest_us);
 }
 
 int64_t members_date_found(const struct noted_state *before, const struct noted_state *notes, size_t count)

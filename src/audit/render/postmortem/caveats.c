@@ -31,9 +31,9 @@ static __attribute__((format(printf, 4, 5))) void say_gap(struct review *review,
 static int64_t oldest_journal_us(const struct review *review)
 {
     int64_t created_us = INT64_MAX;
-    for (size_t i = 0; i < review->audit->count; i++)
-        if (audit_reads_named(review->audit, &review->audit->journals[i]))
-            created_us = MIN(created_us, review->audit->journals[i].meta->created_us);
+    EACH (journal, review->audit->journals, review->audit->count)
+        if (audit_reads_named(review->audit, journal))
+            created_us = MIN(created_us, journal->meta->created_us);
     return created_us;
 }
 
@@ -47,18 +47,18 @@ static void say_journals(struct review *review)
             phrase_count(review->gap_count - GAPS_SHOWN, "more time range").text);
     int64_t created_us = oldest_journal_us(review);
     bool is_live = false;
-    for (size_t i = 0; i < review->audit->count; i++) {
-        const struct journal_meta *meta = review->audit->journals[i].meta;
-        if (review->audit->journals[i].is_implicit)
+    EACH (journal, review->audit->journals, review->audit->count) {
+        const struct journal_meta *meta = journal->meta;
+        if (journal->is_implicit)
             continue;
-        if (!audit_reads(review->audit, &review->audit->journals[i])) {
+        if (!audit_reads(review->audit, journal)) {
             say(review,
                 "The journal %s is of another cluster, and is left out. For its report, read it alone",
                 meta->path);
             audit_say(review->audit, "%s", review->caveats[review->caveat_count - 1]);
             continue;
         }
-        is_live |= meta->lives || review->audit->journals[i].is_temporary;
+        is_live |= meta->lives || journal->is_temporary;
         if (meta->notice)
             say(review, "Warning: %s", meta->notice);
     }
@@ -84,8 +84,7 @@ static void say_downtime(struct review *review, bool is_of_recorder)
     size_t count = 0;
     int64_t total_us = 0;
     enum bound bound = BOUND_EXACT;
-    for (size_t i = 0; i < review->chronology.restarts.count; i++) {
-        const struct restart *restart = &review->chronology.restarts.items[i];
+    EACH (restart, review->chronology.restarts.items, review->chronology.restarts.count) {
         if (restart->skips_leader || restart->is_of_recorder != is_of_recorder)
             continue;
         count++;

@@ -34,8 +34,8 @@ static void draw_close_up(struct document *document, const struct review *review
 {
     int64_t since_us = operation->record.begun_us;
     int64_t until_us = review_end_us(review, operation);
-    for (size_t i = 0; i < operation->notes.outage_count; i++)
-        until_us = MAX(until_us, operation->notes.outages[i].up_us);
+    EACH (outage, operation->notes.outages, operation->notes.outage_count)
+        until_us = MAX(until_us, outage->up_us);
     int64_t range_us = review->last_us - review->first_us;
     if (range_us < CLOSE_UP_RANGE_MIN_US || until_us - since_us > range_us / CLOSE_UP_ZOOM_MIN)
         return;
@@ -67,11 +67,9 @@ void postmortem_charts(struct document *document, const struct review *review, c
     if (heading)
         document_heading(document, heading);
     draw(document, review, NULL, review->first_us, review->last_us);
-    for (size_t i = 0; i < review->operation_count; i++) {
-        const struct whole_operation *operation = &review->operations[i];
+    EACH (operation, review->operations, review->operation_count)
         if (review_rank(review, operation) < (operation_is_troubled(operation) ? CLOSE_UPS_MAX : 1))
             draw_close_up(document, review, operation);
-    }
 }
 
 /* The picture reaches back to the last change only if that does not squeeze the incident into a corner. */

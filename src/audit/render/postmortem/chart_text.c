@@ -33,8 +33,7 @@ static void add_lane(const struct canvas *canvas, const struct lane *lane)
     struct buf *out = canvas->out;
     char cells[COLUMNS_MAX];
     memset(cells, ' ', sizeof cells);
-    for (size_t i = 0; i < lane->mark_count; i++) {
-        const struct mark *mark = &lane->marks[i];
+    EACH (mark, lane->marks, lane->mark_count) {
         size_t first = lanes_column(canvas->lanes, mark->since_us, (size_t)canvas->columns),
                last = lanes_column(canvas->lanes, mark->until_us, (size_t)canvas->columns);
         /* A column has one sign, and a write is the least telling. */
@@ -85,9 +84,8 @@ static int fit_columns(const struct document *document, const struct lanes *lane
     if (!document->is_terminal || document->columns == 0)
         return COLUMNS_MAX;
     size_t name = strlen("Ready replicas");
-    for (size_t i = 0; i < lanes->count; i++)
-        name = MAX(name, text_width(lanes->items[i].name) +
-                             (lanes->items[i].figures ? strlen(lanes->items[i].figures) + 2 : 0));
+    EACH (lane, lanes->items, lanes->count)
+        name = MAX(name, text_width(lane->name) + (lane->figures ? strlen(lane->figures) + 2 : 0));
     int columns = (int)document->columns - (int)strlen("  || ") - (int)MIN(name, document->columns / 2);
     return MIN(MAX(columns, COLUMNS_MIN), COLUMNS_MAX);
 }
@@ -111,8 +109,8 @@ void chart_text(struct document *document, const struct review *review, const st
     document_markup_terminal(document, "\n");
     add_axis(&canvas, review);
     add_ready(&canvas);
-    for (size_t i = 0; i < lanes->count; i++)
-        add_lane(&canvas, &lanes->items[i]);
+    EACH (lane, lanes->items, lanes->count)
+        add_lane(&canvas, lane);
     document_markup(document, "", "\n```\n");
     const char *separator = document->is_terminal ? "\n  " : "\n", *quote = document->is_terminal ? "" : "`";
     for (enum mark_kind kind = 0; kind < MARK_KIND_COUNT; kind++) {

@@ -84,10 +84,7 @@ static int choose_cluster(const struct review *review, struct part_ref asked, co
 
 static bool is_only_in_own_journals(const struct whole_operation *operation)
 {
-    for (size_t i = 0; i < operation->part_count; i++)
-        if (!operation->parts[i].journal->is_implicit)
-            return false;
-    return true;
+    return !ANY(part, operation->parts, operation->part_count, !part->journal->is_implicit);
 }
 
 int review_keep_one_cluster(struct review *review, struct part_ref asked, const char *known,
@@ -99,8 +96,7 @@ int review_keep_one_cluster(struct review *review, struct part_ref asked, const 
         return r;
     CLEANUP_FREE char *caveat = NULL;
     size_t kept = 0, foreign = 0;
-    for (size_t i = 0; i < review->operation_count; i++) {
-        struct whole_operation *operation = &review->operations[i];
+    EACH_MUTABLE (operation, review->operations, review->operation_count) {
         const char *address = json_str(cluster_of(operation), "server");
         /* Before 0.6, neosetctl recorded no cluster. */
         bool is_unproven = is_only_in_own_journals(operation) &&

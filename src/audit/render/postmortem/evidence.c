@@ -121,9 +121,9 @@ static struct lane *need_lane(struct lanes *lanes, const struct review *review,
     CLEANUP_FREE char *name = statement->pod
                                   ? phrase_object(review, NULL, statement->namespace, statement->pod)
                                   : xstrdup("Revisions");
-    for (size_t i = 0; i < lanes->count; i++)
-        if (str_equal(lanes->items[i].name, name))
-            return &lanes->items[i];
+    EACH_MUTABLE (lane, lanes->items, lanes->count)
+        if (str_equal(lane->name, name))
+            return lane;
     if (statement->pod && lanes->count >= POD_LANES_MAX)
         return NULL;
     return APPEND(lanes->items, lanes->count,
@@ -162,9 +162,9 @@ static void add_picture(struct document *document, const struct review *review)
     struct lanes lanes = {.since_us = time.since_us - margin_us, .until_us = time.until_us + margin_us};
     /* At the limit, the pods to which something happened get the lanes. */
     for (int is_routine = 0; is_routine <= 1; is_routine++)
-        for (size_t i = 0; i < review->statements.count; i++)
-            if (statement_is_routine(&review->statements.items[i]) == is_routine)
-                add_mark(&lanes, review, &review->statements.items[i]);
+        EACH (statement, review->statements.items, review->statements.count)
+            if (statement_is_routine(statement) == is_routine)
+                add_mark(&lanes, review, statement);
     lanes_sort(&lanes);
     if (lanes.count > 0)
         chart_draw(document, review, &lanes);
@@ -232,8 +232,8 @@ static struct rows fold(const struct statements *statements, enum folding foldin
 
 static void rows_done(struct rows *rows)
 {
-    for (size_t i = 0; i < rows->count; i++)
-        json_delete(rows->items[i].pods);
+    EACH (row, rows->items, rows->count)
+        json_delete(row->pods);
     free(rows->items);
 }
 
@@ -298,8 +298,8 @@ static void add_table(struct document *document, const struct review *review)
     SORT(rows.items, shown, by_time);
     document_markup(document, "<div class=\"course\">", "");
     document_table(document, titles);
-    for (size_t i = 0; i < shown; i++)
-        add_row(document, review, &rows.items[i]);
+    EACH (row, rows.items, shown)
+        add_row(document, review, row);
     document_table_end(document);
     document_markup(document, "</div>\n", "");
     if (shown < rows.count)

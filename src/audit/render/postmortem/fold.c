@@ -30,8 +30,8 @@ static bool is_routine(const struct event *event)
         return false;
     if (is_by_user || event->ends_in_place) /* only its row says why the rollout went on with new pods */
         return false;
-    for (size_t i = 0; i < ARRAY_SIZE(tallies); i++)
-        if (event->type == tallies[i].type)
+    EACH (tally, tallies, ARRAY_SIZE(tallies))
+        if (event->type == tally->type)
             return true;
     return event->type == EVENT_POD_DOWN || event->type == EVENT_HOOK_STARTED ||
            event->type == EVENT_POD_SCHEDULED || event->type == EVENT_POD_READY ||
@@ -63,9 +63,9 @@ static void add_tally(struct buf *text, const struct tally *tally, const struct 
 {
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
     size_t count = 0;
-    for (size_t i = 0; i < length; i++)
-        if (run[i].event->type == tally->type && count++ < NAMES_SHOWN)
-            buf_addf(&names, "%s%s", names.length ? ", " : "", run[i].event->name);
+    EACH (item, run, length)
+        if (item->event->type == tally->type && count++ < NAMES_SHOWN)
+            buf_addf(&names, "%s%s", names.length ? ", " : "", item->event->name);
     if (count == 0)
         return;
     buf_addf(text, "%s%s %s", text->length ? "; " : "", phrase_count(count, tally->noun).text, tally->verb);
@@ -78,8 +78,8 @@ static bool add_run(struct folded_events *rows, const struct review *review, con
                     size_t length)
 {
     CLEANUP_BUF struct buf counts = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < ARRAY_SIZE(tallies); i++)
-        add_tally(&counts, &tallies[i], run, length);
+    EACH (tally, tallies, ARRAY_SIZE(tallies))
+        add_tally(&counts, tally, run, length);
     if (counts.length == 0)
         return false;
     char *text = xasprintf("Routine until %s: %s", phrase_time(review, run[length - 1].event->at_us).text,
@@ -115,13 +115,11 @@ static bool repeats_preemption(const struct review *review, const struct event *
     if (!is_trouble &&
         !(event->type == EVENT_POD_TERMINATING && str_equal(event->state->reason, MEMBERS_PREEMPTED)))
         return false;
-    for (size_t i = 0; i < review->notes.outage_count; i++) {
-        const struct pod_outage *outage = &review->notes.outages[i];
+    EACH (outage, review->notes.outages, review->notes.outage_count)
         if (llabs(outage->down_us - event->at_us) < SLACK_US &&
             str_equal(outage->reason, MEMBERS_PREEMPTED) && str_equal(outage->pod, event->name) &&
             str_equal(outage->namespace, event->namespace))
             return true;
-    }
     return false;
 }
 
@@ -159,7 +157,7 @@ struct folded_events fold_routine(const struct review *review)
 
 void folded_events_done(struct folded_events *events)
 {
-    for (size_t i = 0; i < events->count; i++)
-        free(events->rows[i].routine);
+    EACH (row, events->rows, events->count)
+        free(row->routine);
     free(events->rows);
 }

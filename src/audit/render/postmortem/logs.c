@@ -55,8 +55,7 @@ static struct choice *choose(const struct review *review, size_t *ret_count)
     const struct members *members = &review->incidents.members;
     struct choice *all = xcalloc(members->noted.log_count + 1, sizeof *all);
     size_t count = 0;
-    for (size_t i = 0; i < members->noted.log_count; i++) {
-        const struct member_log *log = &members->noted.logs[i];
+    EACH (log, members->noted.logs, members->noted.log_count) {
         if (filter_covers(&review->scope, log->owner, "Pod", log->log.pod) &&
             review_overlaps(review, log->log.at_us, log->log.at_us + US_PER_S))
             all[count++] = (struct choice){log, rank_of(review, log), false};
@@ -104,8 +103,7 @@ static void quote(struct document *document, const struct review *review, const 
 static int64_t explained_us(const struct member_log *kept, const struct phase *phases, size_t count)
 {
     const struct kept_log *log = &kept->log;
-    for (size_t i = 0; i < count; i++) {
-        const struct phase *phase = &phases[i];
+    EACH (phase, phases, count) {
         if (!str_equal(log->pod, phase->first->pod) || !str_equal(log->namespace, phase->first->namespace))
             continue;
         if (log->at_us >= phase->since_us - LOG_READING_US && log->at_us <= phase->until_us + LOG_READING_US)

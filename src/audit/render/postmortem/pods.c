@@ -28,12 +28,12 @@ static struct run read_run(const struct review *review, const struct noted_state
          (state == first || !review_ends_before(review, state->since_us));
          state = state_next(state)) {
         bool runs_old_image = false;
-        for (size_t i = 0; i < state->container_count; i++) {
-            run.failures += state->containers[i].failures;
-            runs_old_image |= state->containers[i].stop_by_us == INT64_MAX;
+        EACH (container, state->containers, state->container_count) {
+            run.failures += container->failures;
+            runs_old_image |= container->stop_by_us == INT64_MAX;
         }
-        for (size_t i = 0; i < state->volume_count; i++)
-            run.grown = state->volumes[i].grew_from ? state : run.grown;
+        EACH (volume, state->volumes, state->volume_count)
+            run.grown = volume->grew_from ? state : run.grown;
         run.last = state;
         run.ready = !run.ready && state->is_ready && !runs_old_image ? state : run.ready;
         run.bound = state->volume_count > 0 && !state->volumes->is_terminating ? state : run.bound;
@@ -115,11 +115,10 @@ void postmortem_pods(struct document *document, const struct review *review)
     const struct members *members = &review->incidents.members;
     CLEANUP_FREE struct run *runs = NULL;
     size_t count = 0;
-    for (size_t i = 0; i < members->workload_count; i++)
-        for (size_t k = 0; k < members->workloads[i].member_count; k++)
-            if (!review->scope.namespace ||
-                str_equal(review->scope.namespace, members->workloads[i].namespace))
-                add_runs(review, members->workloads[i].members[k].items, &runs, &count);
+    EACH (workload, members->workloads, members->workload_count)
+        EACH (member, workload->members, workload->member_count)
+            if (!review->scope.namespace || str_equal(review->scope.namespace, workload->namespace))
+                add_runs(review, member->items, &runs, &count);
     if (count == 0)
         return;
     size_t shown = MIN(count, RUNS_SHOWN);
@@ -127,8 +126,8 @@ void postmortem_pods(struct document *document, const struct review *review)
     SORT(runs, shown, by_pod);
     document_heading(document, "What each pod ran");
     document_table(document, titles);
-    for (size_t i = 0; i < shown; i++)
-        add_row(document, review, &runs[i]);
+    EACH (run, runs, shown)
+        add_row(document, review, run);
     document_table_end(document);
     document_note(document,
                   "Exits are those recorded in that row's time that no update or deletion asked for. "

@@ -61,8 +61,7 @@ void answer_say_events(struct answer *answer, const struct review *review, enum 
 {
     const struct events *events = &review->chronology.events;
     size_t count = 0;
-    for (size_t i = 0; i < events->count; i++) {
-        const struct event *event = &events->items[i];
+    EACH (event, events->items, events->count) {
         bool is_in_table =
             review->worst && incident_has_event(review->worst, event) && type == EVENT_PVC_RECREATED;
         if (event->type != type || is_in_table || (is_of_focus && !review_is_of_focus(review, event)))
@@ -84,8 +83,7 @@ void answer_say_stops(struct answer *answer, const struct review *review)
 {
     const struct members *members = &review->incidents.members;
     size_t shown = 0;
-    for (size_t i = 0; i < members->workload_count; i++) {
-        const struct workload *workload = &members->workloads[i];
+    EACH (workload, members->workloads, members->workload_count) {
         for (size_t k = workload->down_count; k-- > 0;) {
             const struct workload_down *stop = &workload->downs[k];
             bool is_for_good = stop->kind == WORKLOAD_DELETED && !stop->wanted_us;
@@ -130,8 +128,8 @@ void answer_say_group(struct answer *answer, const struct review *review)
 static void say_lost_node(struct answer *answer, const struct review *review, const struct incident *incident)
 {
     bool is_lost = false;
-    for (size_t i = 0; i < incident->sign_count; i++)
-        is_lost |= str_equal(incident->signs[i].reason, HISTORY_REASON_NODE_LOST);
+    EACH (sign, incident->signs, incident->sign_count)
+        is_lost |= str_equal(sign->reason, HISTORY_REASON_NODE_LOST);
     for (size_t i = 0; !review->worst && i < review->notes.failover_count; i++)
         is_lost |= str_equal(review->notes.failovers[i].reason, HISTORY_REASON_NODE_LOST);
     if (is_lost)
@@ -184,8 +182,7 @@ static void say_late_oom_kill(struct answer *answer, const struct review *review
          state && str_equal(state->uid, first->uid) &&
          review_overlaps(review, state->since_us, state->since_us);
          state = state_next(state))
-        for (size_t i = 0; i < state->container_count; i++) {
-            const struct member_container *container = &state->containers[i];
+        EACH (container, state->containers, state->container_count) {
             if (!str_equal(container->exit_reason, "OOMKilled") ||
                 container->started_us > incident->time.since_us ||
                 container->finished_us < incident->time.since_us)

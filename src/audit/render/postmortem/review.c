@@ -31,9 +31,8 @@ static enum severity severity_class(const struct whole_operation *event)
         return SEVERITY_NOTABLE;
     if (event->is_edit || event->observed.is_found)
         return SEVERITY_EDIT;
-    return str_equal(kind, "hooks") || str_equal(kind, "cleanup") || str_equal(kind, "settings")
-               ? SEVERITY_SECONDARY
-               : SEVERITY_ROUTINE;
+    return IS_ONE_OF(kind, "hooks", "cleanup") || str_equal(kind, "settings") ? SEVERITY_SECONDARY
+                                                                              : SEVERITY_ROUTINE;
 }
 
 /* Positive if a matters more: by the kind of harm, then by outage, then the newer. */
@@ -90,11 +89,9 @@ bool review_is_ongoing(const struct review *review, int64_t until_us)
     if (until_us < review->known_until_us - SLACK_US || review_ends_before(review, until_us) ||
         review->audit->now_us - review->known_until_us >= SILENT_US)
         return false;
-    for (size_t i = 0; i < review->audit->count; i++) {
-        const struct audit_journal *journal = &review->audit->journals[i];
+    EACH (journal, review->audit->journals, review->audit->count)
         if (journal->meta->lives && !journal->is_neosetctl && audit_reads(review->audit, journal))
             return true;
-    }
     return false;
 }
 

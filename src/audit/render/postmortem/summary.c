@@ -226,11 +226,9 @@ static void add_workload(struct sorted_rows *rows, const struct review *review, 
     add_course(rows, &shown, review, &range);
     if (!review->worst && review->range.time.owner && workload_compare(&review->range.time, &time) == 0)
         add_course(rows, &shown, review, &review->range);
-    for (size_t i = 0; i < review->incidents.count; i++) {
-        const struct incident *incident = &review->incidents.items[i];
+    EACH (incident, review->incidents.items, review->incidents.count)
         if (workload_compare(&incident->time, &time) == 0)
             add_course(rows, &shown, review, incident);
-    }
     free(shown.items);
 }
 
@@ -249,8 +247,8 @@ static void add_workloads(struct sorted_rows *rows, const struct review *review)
         if (event->owner)
             APPEND(all, count,
                    (struct workload_time){.namespace = event->namespace ?: "", .owner = event->owner});
-    for (size_t i = 0; i < review->incidents.count; i++)
-        APPEND(all, count, review->incidents.items[i].time);
+    EACH (incident, review->incidents.items, review->incidents.count)
+        APPEND(all, count, incident->time);
     if (review->range.time.owner)
         APPEND(all, count, review->range.time);
     SORT(all, count, by_workload);
@@ -287,8 +285,7 @@ static void add_gaps(struct sorted_rows *rows, const struct review *review)
 /* These have no durations; see statements.h. */
 static void add_statements(struct sorted_rows *rows, const struct review *review)
 {
-    for (size_t i = 0; i < review->statements.count; i++) {
-        const struct statement *each = &review->statements.items[i];
+    EACH (each, review->statements.items, review->statements.count) {
         CLEANUP_FREE char *what = each->count > 1
                                       ? xasprintf("%s, %lld times", each->text, (long long)each->count)
                                       : xstrdup(each->text);

@@ -76,7 +76,7 @@ void components_add_rows(struct sorted_rows *rows, const struct incidents *incid
                          const struct audit_filter *filter)
 {
     const struct components_noted *all = &incidents->notes.components;
-    for (size_t i = 0; i < all->count; i++)
-        if (component_down_matches(&all->downs[i], filter))
-            add_row(rows, incidents, &all->downs[i]);
+    EACH (down, all->downs, all->count)
+        if (component_down_matches(down, filter))
+            add_row(rows, incidents, down);
 }

@@ -44,8 +44,8 @@ static int add_switchovers(struct audit *audit, const struct audit_filter *durin
     for (const struct failover *each = notes.failovers; each < notes.failovers + notes.failover_count;
          each++) {
         bool is_evicted = false;
-        for (size_t i = 0; i < repair->eviction_count; i++)
-            is_evicted |= str_equal(repair->evictions[i].pod, each->from);
+        EACH (eviction, repair->evictions, repair->eviction_count)
+            is_evicted |= str_equal(eviction->pod, each->from);
         if (is_evicted && each->down_us >= during->since_us)
             APPEND(repair->notes.failovers, repair->notes.failover_count, *each);
     }
@@ -100,11 +100,11 @@ int stories_read(struct audit *audit, const struct releases *releases, struct pa
 void stories_done(struct stories *stories)
 {
     operation_done(&stories->operation);
-    for (size_t i = 0; i < stories->count; i++)
-        story_done(&stories->items[i]);
+    EACH_MUTABLE (story, stories->items, stories->count)
+        story_done(story);
     free(stories->items);
-    for (size_t i = 0; i < stories->edit_count; i++)
-        operation_done(&stories->edits[i]);
+    EACH_MUTABLE (edit, stories->edits, stories->edit_count)
+        operation_done(edit);
     free(stories->edits);
 }
 
@@ -156,8 +156,8 @@ void stories_add_summary(const struct stories *stories)
                         operation->server ? operation->server : "an unknown address");
     if (operation->changes)
         story_add_field(out, "changes", "%s", operation->changes);
-    for (size_t i = 0; i < operation->eviction_count; i++)
-        add_eviction(out, &operation->evictions[i]);
+    EACH (eviction, operation->evictions, operation->eviction_count)
+        add_eviction(out, eviction);
     if (operation_is_waiting(operation))
         story_add_field(out, "waiting", "%s holds it back", operation->hold.by);
     if (verdict_text(&operation->verdict))

@@ -119,8 +119,7 @@ static void place_parts(struct story *story)
         story->end_us = MAX(story->end_us, story_position_us(story, story->entries[i]));
     if (story->operation->ended_us == 0)
         story->end_us = MAX(story->end_us, story->audit->now_us);
-    for (size_t i = 0; i < story->part_count; i++) {
-        struct story_part *part = &story->parts[i];
+    EACH_MUTABLE (part, story->parts, story->part_count) {
         const struct journal_entry *end = NULL;
         if (part->step && part->step->has_outcome)
             end = &part->step->outcome;
@@ -223,9 +222,9 @@ void story_done(struct story *story)
         free(story->runs[i]);
     free(story->runs);
     free(story->run_base_us);
-    for (size_t i = 0; i < story->part_count; i++) {
-        free(story->parts[i].step);
-        free(story->parts[i].wait);
+    EACH (part, story->parts, story->part_count) {
+        free(part->step);
+        free(part->wait);
     }
     free(story->parts);
     *story = (struct story){0};

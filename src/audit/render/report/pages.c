@@ -52,8 +52,8 @@ static bool is_history_short(const struct audit *audit)
 {
     enum { SHORT_ENTRIES = 10000 };
     int64_t entries = 0;
-    for (size_t i = 0; i < audit->count; i++)
-        entries += audit_entry_count(&audit->journals[i]);
+    EACH (journal, audit->journals, audit->count)
+        entries += audit_entry_count(journal);
     return entries <= SHORT_ENTRIES;
 }
 

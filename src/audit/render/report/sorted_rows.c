@@ -124,8 +124,7 @@ static bool read_next(struct sorted_run *run)
 static struct sorted_run *find_first_run(const struct sorted_rows *rows, const struct kept_row *kept)
 {
     struct sorted_run *first = NULL;
-    for (size_t i = 0; i < rows->run_count; i++) {
-        struct sorted_run *run = &rows->runs[i];
+    EACH_MUTABLE (run, rows->runs, rows->run_count) {
         if (run->left > 0 && (!kept || compare_rows(&run->next, kept) < 0)) {
             first = run;
             kept = &run->next;
@@ -159,9 +158,9 @@ int sorted_rows_print(struct sorted_rows *rows, struct sheet *sheet, int64_t lim
 
 void sorted_rows_done(struct sorted_rows *rows)
 {
-    for (size_t i = 0; i < rows->run_count; i++) {
-        (void)fclose(rows->runs[i].file);
-        free(rows->runs[i].memory);
+    EACH (run, rows->runs, rows->run_count) {
+        (void)fclose(run->file);
+        free(run->memory);
     }
     free(rows->runs);
     free(rows->items);

@@ -137,8 +137,8 @@ static int keep_cursor(const struct tail *tail, struct error **err)
     if (!tail->options->keep_cursor)
         return 0;
     CLEANUP_BUF struct buf text = BUF_INIT((size_t)1024 * 1024);
-    for (size_t i = 0; i < tail->audit->count; i++) {
-        CLEANUP_FREE char *head = journal_head_format(tail->audit->journals[i].meta);
+    EACH (journal, tail->audit->journals, tail->audit->count) {
+        CLEANUP_FREE char *head = journal_head_format(journal->meta);
         buf_addf(&text, "%s\n", head);
     }
     return tail->options->keep_cursor(tail->options->context, buf_text(&text), err);
@@ -166,9 +166,9 @@ static int follow(struct tail *tail, struct error **err)
     bool goes_on = true;
     while (goes_on && tail->options->wait(tail->options->context)) {
         bool any_moved = false;
-        for (size_t i = 0; i < tail->audit->count; i++) {
+        EACH (journal, tail->audit->journals, tail->audit->count) {
             bool moved = false;
-            int r = journal_reader_refresh(tail->audit->journals[i].reader, &moved, err);
+            int r = journal_reader_refresh(journal->reader, &moved, err);
             if (r < 0)
                 return r;
             any_moved = any_moved || moved;

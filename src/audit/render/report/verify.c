@@ -47,14 +47,14 @@ static void report_text(struct audit *audit, const struct audit_journal *journal
                   result->first_seq, result->head_seq, result->bodies);
     add_line(audit, TONE_NONE, "checked: ", counts);
     add_line(audit, TONE_NONE, "head: ", head);
-    for (size_t i = 0; i < result->finding_count; i++)
-        add_finding_line(audit, TONE_BAD, "wrong: ", &result->findings[i]);
+    EACH (finding, result->findings, result->finding_count)
+        add_finding_line(audit, TONE_BAD, "wrong: ", finding);
     if (result->findings_left_out > 0) {
         CLEANUP_FREE char *more = xasprintf("%" PRId64 " more", result->findings_left_out);
         add_line(audit, TONE_BAD, "wrong: ", more);
     }
-    for (size_t i = 0; i < result->remark_count; i++)
-        add_finding_line(audit, TONE_NONE, "remark: ", &result->remarks[i]);
+    EACH (remark, result->remarks, result->remark_count)
+        add_finding_line(audit, TONE_NONE, "remark: ", remark);
 }
 
 /* It is for a person who may open the journal next. In the log of each backup, it would read as a finding. */
@@ -86,10 +86,10 @@ static void report_rows(struct sheet *sheet, const struct audit_journal *journal
     CLEANUP_FREE char *entries = xasprintf("%" PRId64, result->entries);
     add_found(sheet, journal, "entries", 0, entries);
     add_found(sheet, journal, "head", result->head_seq, head);
-    for (size_t i = 0; i < result->finding_count; i++)
-        add_found(sheet, journal, "finding", result->findings[i].seq, result->findings[i].text);
-    for (size_t i = 0; i < result->remark_count; i++)
-        add_found(sheet, journal, "remark", result->remarks[i].seq, result->remarks[i].text);
+    EACH (finding, result->findings, result->finding_count)
+        add_found(sheet, journal, "finding", finding->seq, finding->text);
+    EACH (remark, result->remarks, result->remark_count)
+        add_found(sheet, journal, "remark", remark->seq, remark->text);
 }
 
 /* The heads of one journal; a head that no journal answers to goes to the first one, which then says so. */

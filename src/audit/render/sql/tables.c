@@ -26,9 +26,9 @@ static const char *type_name(const struct audit *audit, enum sheet_type type)
 
 void tables_add_schema(const struct audit *audit, struct buf *sql)
 {
-    for (size_t table = 0; table < audit_export_count; table++) {
-        const struct audit_sheet *sheet = audit_exports[table].sheet;
-        buf_addf(sql, "CREATE TABLE %s (", audit_exports[table].name);
+    EACH (audit_export, audit_exports, audit_export_count) {
+        const struct audit_sheet *sheet = audit_export->sheet;
+        buf_addf(sql, "CREATE TABLE %s (", audit_export->name);
         const char *separator = "";
         for (const struct sheet_column *column = sheet->columns; column < sheet->columns + sheet->count;
              column++) {

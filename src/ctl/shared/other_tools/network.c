@@ -22,8 +22,7 @@ struct traffic {
 static bool allows_peer(const cJSON *peer, const struct traffic *traffic)
 {
     const char *own = kube_object_namespace(traffic->set);
-    const char *namespace =
-        json_path_str(peer, "namespaceSelector", "matchLabels", "kubernetes.io/metadata.name", NULL);
+    const char *namespace = json_str(peer, "namespaceSelector", "matchLabels", "kubernetes.io/metadata.name");
     if (namespace && own && !str_equal(namespace, own))
         return false;
     return other_tools_selects(json_get(peer, "podSelector"), traffic->peer_labels);
@@ -34,8 +33,7 @@ static bool allows_port(const cJSON *allowed, const struct traffic *traffic)
     const char *name = json_str(allowed, "port");
     int64_t first = json_int64_or(allowed, "port", 0);
     int64_t last = json_int64_or(allowed, "endPort", first > 0 ? first : INT64_MAX);
-    const cJSON *port = NULL;
-    cJSON_ArrayForEach (port, traffic->ports) {
+    JSON_EACH (port, traffic->ports) {
         int64_t number = json_int64_or(port, "containerPort", 0);
         if (name ? str_equal(name, json_str(port, "name")) : first <= number && number <= last)
             return true;
@@ -69,10 +67,10 @@ static const char *blocking_policy(struct other_tools *tools, const struct traff
         other_tools_candidates(tools, &policies, traffic->set, traffic->labels);
     const char *name = NULL;
     for (size_t i = 0; candidates[i]; i++) {
-        const cJSON *spec = json_get(candidates[i], "spec"), *rule = NULL;
+        const cJSON *spec = json_get(candidates[i], "spec");
         if (!applies(spec, traffic))
             continue;
-        cJSON_ArrayForEach (rule, json_get(spec, traffic->rules))
+        JSON_EACH (rule, json_get(spec, traffic->rules))
             if (list_allows(json_get(rule, traffic->peers), allows_peer, traffic) &&
                 list_allows(json_get(rule, "ports"), allows_port, traffic))
                 return NULL;
@@ -83,10 +81,10 @@ static const char *blocking_policy(struct other_tools *tools, const struct traff
 
 const char *other_tools_policy_that_blocks(struct other_tools *tools, const cJSON *set, const cJSON *hook)
 {
-    const cJSON *template = json_path(set, "spec", "template", NULL);
-    const cJSON *members = json_path(template, "metadata", "labels", NULL);
+    const cJSON *template = json_get(set, "spec", "template");
+    const cJSON *members = json_get(template, "metadata", "labels");
     const char *container = json_str(hook, "fromContainer");
-    const cJSON *own = json_get(container ? hook : json_path(hook, "template", "metadata", NULL), "labels");
+    const cJSON *own = json_get(container ? hook : json_get(hook, "template", "metadata"), "labels");
     CLEANUP_JSON cJSON *labels = cJSON_IsObject(own) ? json_copy(own) : json_new_object();
     json_set_str(labels, NEOSET_HOOK_LABEL, kube_object_name(set));
     const cJSON *ports =

@@ -68,8 +68,7 @@ static cJSON *collect(const struct other_tools *tools, const struct kube_resourc
     add_manifests(tools, kind, namespace ? namespace : "*", items);
     if (namespace)
         add_manifests(tools, kind, "", items);
-    const cJSON *object = NULL;
-    cJSON_ArrayForEach (object, live)
+    JSON_EACH (object, live)
         if (!kube_object_find(items, kube_object_name(object)))
             json_append_item(items, json_copy(object));
     return items;
@@ -88,24 +87,20 @@ bool other_tools_selects(const cJSON *selector, const cJSON *labels)
 
 bool other_tools_rule_lists(const cJSON *rule, const char *resource)
 {
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, json_get(rule, "resources"))
-        if (cJSON_IsString(item) && str_starts_with(item->valuestring, resource))
-            return true;
-    return false;
+    return JSON_ANY(item, json_get(rule, "resources"),
+                    cJSON_IsString(item) && str_starts_with(item->valuestring, resource));
 }
 
 /* The terms are the names of the StatefulSets that it gives access to, or "" for all. */
 static void index_role(struct json_index *index, const char *place, const cJSON *role)
 {
-    const cJSON *rule = NULL, *name = NULL;
-    cJSON_ArrayForEach (rule, json_get(role, "rules")) {
+    JSON_EACH (rule, json_get(role, "rules")) {
         const cJSON *names = json_get(rule, "resourceNames");
         if (!other_tools_rule_lists(rule, "statefulsets"))
             continue;
         if (cJSON_GetArraySize(names) == 0)
             json_index_add(index, role, "term/%s/", place);
-        cJSON_ArrayForEach (name, names)
+        JSON_EACH (name, names)
             if (cJSON_IsString(name))
                 json_index_add(index, role, "term/%s/%s", place, name->valuestring);
     }
@@ -115,13 +110,13 @@ static void index_role(struct json_index *index, const char *place, const cJSON 
  * so far, or "" if it has neither. */
 static void index_by_term(struct json_index *index, const char *place, const cJSON *object)
 {
-    const cJSON *selector = json_path(object, "spec", "selector", NULL), *label = NULL;
-    selector = selector ? selector : json_path(object, "spec", "podSelector", NULL);
+    const cJSON *selector = json_get(object, "spec", "selector");
+    selector = selector ? selector : json_get(object, "spec", "podSelector");
     const cJSON *labels = json_get(selector, "matchLabels") ? json_get(selector, "matchLabels") : selector;
-    const char *target = json_path_str(object, "spec", "targetRef", "name", NULL);
+    const char *target = json_str(object, "spec", "targetRef", "name");
     CLEANUP_FREE char *term = xstrdup(target ? target : "");
     size_t fewest = SIZE_MAX;
-    cJSON_ArrayForEach (label, labels) {
+    JSON_EACH (label, labels) {
         if (target || !label->string || !cJSON_IsString(label))
             continue;
         CLEANUP_FREE char *pair = xasprintf("%s=%s", label->string, label->valuestring);
@@ -144,11 +139,11 @@ const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_re
     }
     CLEANUP_FREE char *place = place_of(kind, namespace);
     struct json_nodes known = json_index_find(&tools->index, "list/%s", place);
-    cJSON *items = known.count > 0 ? known.items[0] : collect(tools, kind, namespace), *object = NULL;
+    cJSON *items = known.count > 0 ? known.items[0] : collect(tools, kind, namespace);
     if (known.count == 0) {
         json_append_item(json_get(tools->cache, "lists"), items);
         json_index_add(&tools->index, items, "list/%s", place);
-        cJSON_ArrayForEach (object, items)
+        JSON_EACH_MUTABLE (object, items)
             (str_equal(kind->kind, "Role") ? index_role : index_by_term)(&tools->index, place, object);
     }
     return cJSON_IsArray(items) ? items : NULL;
@@ -173,8 +168,7 @@ const cJSON **other_tools_candidates(struct other_tools *tools, const struct kub
     CLEANUP_FREE char *place = place_of(kind, kube_object_namespace(set));
     struct candidates all = {0};
     add_candidates(&all, json_index_find(index, "term/%s/%s", place, kube_object_name(set)));
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, labels)
+    JSON_EACH (label, labels)
         if (label->string && cJSON_IsString(label))
             add_candidates(&all,
                            json_index_find(index, "term/%s/%s=%s", place, label->string, label->valuestring));
@@ -186,7 +180,7 @@ const cJSON **other_tools_candidates(struct other_tools *tools, const struct kub
 const cJSON *other_tools_find(struct other_tools *tools, const struct kube_resource_info *kind,
                               const cJSON *set, bool (*refers)(const cJSON *object, const cJSON *set))
 {
-    const cJSON *labels = json_path(set, "spec", "template", "metadata", "labels", NULL);
+    const cJSON *labels = json_get(set, "spec", "template", "metadata", "labels");
     CLEANUP_FREE const cJSON **candidates = other_tools_candidates(tools, kind, set, labels);
     for (size_t i = 0; candidates[i]; i++)
         if (refers(candidates[i], set))

@@ -18,12 +18,12 @@ static const struct kube_resource_info vertical_autoscalers = {"VerticalPodAutos
 
 static const cJSON *template_of(const cJSON *set)
 {
-    return json_path(set, "spec", "template", NULL);
+    return json_get(set, "spec", "template");
 }
 
 static const cJSON *pod_labels(const cJSON *set)
 {
-    return json_path(template_of(set), "metadata", "labels", NULL);
+    return json_get(template_of(set), "metadata", "labels");
 }
 
 static bool has_members(const cJSON *node)
@@ -41,8 +41,7 @@ static bool may_have_several_pods(const cJSON *set)
 
 static const char *reloader_annotation(const cJSON *object)
 {
-    const cJSON *annotation = NULL;
-    cJSON_ArrayForEach (annotation, json_path(object, "metadata", "annotations", NULL)) {
+    JSON_EACH (annotation, json_get(object, "metadata", "annotations")) {
         const char *key = annotation->string, *value = cJSON_GetStringValue(annotation);
         if (!key || !strstr(key, "reloader.stakater.com/"))
             continue;
@@ -54,9 +53,8 @@ static const char *reloader_annotation(const cJSON *object)
     return NULL;
 }
 
-static char *check_reloader(struct other_tools *tools, const cJSON *set)
+static char *check_reloader(struct other_tools *, const cJSON *set)
 {
-    (void)tools;
     const char *key = reloader_annotation(set);
     key = key ? key : reloader_annotation(template_of(set));
     return key ? xasprintf(
@@ -65,11 +63,9 @@ static char *check_reloader(struct other_tools *tools, const cJSON *set)
                : NULL;
 }
 
-static char *check_downscaler(struct other_tools *tools, const cJSON *set)
+static char *check_downscaler(struct other_tools *, const cJSON *set)
 {
-    (void)tools;
-    const cJSON *annotation = NULL;
-    cJSON_ArrayForEach (annotation, json_path(set, "metadata", "annotations", NULL))
+    JSON_EACH (annotation, json_get(set, "metadata", "annotations"))
         if (str_starts_with(annotation->string, "downscaler/") &&
             !str_equal(annotation->string, "downscaler/exclude"))
             return xasprintf("kube-downscaler ignores %.317s on NeoSet %s, so it scales the set neither down "
@@ -110,14 +106,12 @@ static bool has_known_prefix(const char *key)
 }
 
 /* The pod template's annotations reach the pods as before, so only the set's own count. */
-static char *check_other_annotations(struct other_tools *tools, const cJSON *set)
+static char *check_other_annotations(struct other_tools *, const cJSON *set)
 {
     enum { NAMED_MAX = 10, TEXT_BYTES_MAX = 4096 };
-    (void)tools;
     CLEANUP_BUF struct buf keys = BUF_INIT(TEXT_BYTES_MAX);
     int count = 0;
-    const cJSON *annotation = NULL;
-    cJSON_ArrayForEach (annotation, json_path(set, "metadata", "annotations", NULL)) {
+    JSON_EACH (annotation, json_get(set, "metadata", "annotations")) {
         const char *key = annotation->string;
         if (key && strchr(key, '/') && !has_known_prefix(key) && count++ < NAMED_MAX)
             buf_addf(&keys, "%s%.317s", count > 1 ? ", " : "", key);
@@ -131,11 +125,11 @@ static char *check_other_annotations(struct other_tools *tools, const cJSON *set
 
 static bool evicts_pods_of(const cJSON *autoscaler, const cJSON *set)
 {
-    const cJSON *target = json_path(autoscaler, "spec", "targetRef", NULL);
+    const cJSON *target = json_get(autoscaler, "spec", "targetRef");
     const char *kind = json_str(target, "kind");
-    const char *mode = json_path_str(autoscaler, "spec", "updatePolicy", "updateMode", NULL);
+    const char *mode = json_str(autoscaler, "spec", "updatePolicy", "updateMode");
     /* In these modes a VerticalPodAutoscaler leaves running pods alone. */
-    if (str_equal(mode, "Off") || str_equal(mode, "Initial"))
+    if (IS_ONE_OF(mode, "Off", "Initial"))
         return false;
     if (!str_equal(kind, "NeoSet") && !str_equal(kind, "StatefulSet"))
         return false;
@@ -144,7 +138,7 @@ static bool evicts_pods_of(const cJSON *autoscaler, const cJSON *set)
 
 static bool budget_selects(const cJSON *budget, const cJSON *set)
 {
-    const cJSON *selector = json_path(budget, "spec", "selector", NULL);
+    const cJSON *selector = json_get(budget, "spec", "selector");
     return cJSON_IsObject(selector) && other_tools_selects(selector, pod_labels(set));
 }
 
@@ -178,7 +172,7 @@ static char *check_vertical_autoscaler(struct other_tools *tools, const cJSON *s
 static char *check_budget(struct other_tools *tools, const cJSON *set)
 {
     const struct kube_resource_info *budgets = kube_resource_info(KUBE_BUDGET);
-    const char *name = json_path_str(set, "spec", "updateStrategy", "podDisruptionBudget", NULL);
+    const char *name = json_str(set, "spec", "updateStrategy", "podDisruptionBudget");
     const char *namespace = kube_object_namespace(set);
     const cJSON *all = name && *name ? other_tools_objects(tools, budgets, namespace) : NULL;
     /* Manifests without any PodDisruptionBudget or Service may be only a part of the application. */
@@ -210,8 +204,7 @@ static char *check_second_budget(struct other_tools *tools, const cJSON *set)
 
 static const char *unquoted_variable(const cJSON *container)
 {
-    const cJSON *variable = NULL;
-    cJSON_ArrayForEach (variable, json_get(container, "env")) {
+    JSON_EACH (variable, json_get(container, "env")) {
         const cJSON *value = json_get(variable, "value");
         if (value && !cJSON_IsNull(value) && !cJSON_IsString(value))
             return json_str(variable, "name");
@@ -220,13 +213,11 @@ static const char *unquoted_variable(const cJSON *container)
 }
 
 /* The CRD does not type a variable's value, so the mistake would show only in the next rollout. */
-static char *check_hook_variables(struct other_tools *tools, const cJSON *set)
+static char *check_hook_variables(struct other_tools *, const cJSON *set)
 {
-    (void)tools;
-    const cJSON *hook = NULL, *container = NULL;
-    cJSON_ArrayForEach (hook, json_path(set, "spec", "hooks", NULL)) {
+    JSON_EACH (hook, json_get(set, "spec", "hooks")) {
         const char *name = unquoted_variable(hook);
-        cJSON_ArrayForEach (container, json_path(hook, "template", "spec", "containers", NULL))
+        JSON_EACH (container, json_get(hook, "template", "spec", "containers"))
             name = name ? name : unquoted_variable(container);
         if (name && hook->string)
             return xasprintf("the value of %s in the %s hook of NeoSet %s is not a string, so the API server "
@@ -238,8 +229,7 @@ static char *check_hook_variables(struct other_tools *tools, const cJSON *set)
 
 static char *check_network_policy(struct other_tools *tools, const cJSON *set)
 {
-    const cJSON *hook = NULL;
-    cJSON_ArrayForEach (hook, json_path(set, "spec", "hooks", NULL)) {
+    JSON_EACH (hook, json_get(set, "spec", "hooks")) {
         const char *policy =
             hook->string && has_members(hook) ? other_tools_policy_that_blocks(tools, set, hook) : NULL;
         if (policy)
@@ -253,9 +243,8 @@ static char *check_network_policy(struct other_tools *tools, const cJSON *set)
 static char *check_order(struct other_tools *tools, const cJSON *set)
 {
     const char *own = kube_object_name(set);
-    CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, group) {
+    CLEANUP_JSON cJSON *group = order_group(json_get(set, "spec", "updateStrategy", "order"), own);
+    JSON_EACH (name, group) {
         const cJSON *all =
             other_tools_objects(tools, kube_resource_info(KUBE_NEOSET), kube_object_namespace(set));
         if (all && !str_equal(name->valuestring, own) && !kube_object_find(all, name->valuestring))
@@ -268,7 +257,7 @@ static char *check_order(struct other_tools *tools, const cJSON *set)
 static char *check_rollout_operator(struct other_tools *tools, const cJSON *set)
 {
     if (!kube_object_label(set, ROLLOUT_GROUP_LABEL) ||
-        !str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete"))
+        !str_equal(json_str(set, "spec", "updateStrategy", "type"), "OnDelete"))
         return NULL;
     CLEANUP_FREE char *order = other_tools_zone_order(tools, set);
     return xasprintf("Grafana's rollout-operator ignores the label rollout-group on NeoSet %s, so under "
@@ -279,7 +268,7 @@ static char *check_rollout_operator(struct other_tools *tools, const cJSON *set)
 
 static char *check_unordered_zone(struct other_tools *tools, const cJSON *set)
 {
-    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
+    const cJSON *strategy = json_get(set, "spec", "updateStrategy");
     CLEANUP_JSON cJSON *group = order_group(json_get(strategy, "order"), kube_object_name(set));
     if (!kube_object_label(set, ROLLOUT_GROUP_LABEL) || has_members(group) ||
         str_equal(json_str(strategy, "type"), "OnDelete"))
@@ -300,8 +289,7 @@ static bool expects_statefulset(const cJSON *role, const cJSON *set)
     bool is_related =
         is_manifest ||
         (release && str_equal(release, kube_object_annotation(set, "meta.helm.sh/release-name")));
-    const cJSON *rule = NULL;
-    cJSON_ArrayForEach (rule, json_get(role, "rules")) {
+    JSON_EACH (rule, json_get(role, "rules")) {
         if (other_tools_rule_lists(rule, "neosets"))
             return false;
         is_related |= json_has_str(json_get(rule, "resourceNames"), kube_object_name(set));
@@ -320,7 +308,7 @@ static char *check_role(struct other_tools *tools, const cJSON *set)
 
 static bool service_selects(const cJSON *service, const cJSON *set)
 {
-    const cJSON *labels = json_path(service, "spec", "selector", NULL);
+    const cJSON *labels = json_get(service, "spec", "selector");
     CLEANUP_JSON cJSON *selector = json_new_object();
     if (labels)
         json_add_item(selector, "matchLabels", json_copy(labels));
@@ -333,7 +321,7 @@ static char *check_spreading(struct other_tools *tools, const cJSON *set)
 {
     const cJSON *pod = json_get(template_of(set), "spec");
     if (!may_have_several_pods(set) || has_members(json_get(pod, "topologySpreadConstraints")) ||
-        has_members(json_path(pod, "affinity", "podAntiAffinity", NULL)))
+        has_members(json_get(pod, "affinity", "podAntiAffinity")))
         return NULL;
     const cJSON *all = other_tools_objects(tools, &services, kube_object_namespace(set));
     /* Manifests without any Service may be only a part of the application. */
@@ -353,13 +341,12 @@ static char *check_cluster_autoscaler(struct other_tools *tools, const cJSON *se
                      kube_object_name(set));
 }
 
-static char *check_on_delete(struct other_tools *tools, const cJSON *set)
+static char *check_on_delete(struct other_tools *, const cJSON *set)
 {
-    (void)tools;
-    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
-    const cJSON *after = json_path(set, "spec", "hooks", "afterUpdate", NULL);
+    const cJSON *strategy = json_get(set, "spec", "updateStrategy");
+    const cJSON *after = json_get(set, "spec", "hooks", "afterUpdate");
     const char *unused = NULL;
-    if (has_members(json_path(set, "spec", "hooks", "beforeUpdate", NULL)))
+    if (has_members(json_get(set, "spec", "hooks", "beforeUpdate")))
         unused = "hooks.beforeUpdate";
     else if (has_members(after) && !json_bool_or(after, "afterReplacement", false))
         unused = "hooks.afterUpdate";
@@ -404,9 +391,9 @@ void other_tools_warn(struct other_tools *tools, const cJSON *set)
     PRE(kube_object_name(set));
     if (!tools->cache)
         tools->cache = json_new_object();
-    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
-        CLEANUP_FREE char *problem = table[i].check(tools, set);
-        CLEANUP_FREE char *line = problem ? xasprintf("%s. %s", problem, table[i].remedy) : NULL;
+    EACH (item, table, ARRAY_SIZE(table)) {
+        CLEANUP_FREE char *problem = item->check(tools, set);
+        CLEANUP_FREE char *line = problem ? xasprintf("%s. %s", problem, item->remedy) : NULL;
         if (line)
             warnings_print(&tools->warnings, line);
     }
@@ -424,16 +411,15 @@ static const struct {
 
 void other_tools_warn_of_gitops(struct ctl_server *server, const cJSON *set)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL)) {
-        for (size_t i = 0; i < ARRAY_SIZE(gitops); i++) {
-            if (!str_starts_with(json_str(entry, "manager"), gitops[i].manager) ||
-                !json_path(entry, "fieldsV1", "f:spec", "f:template", "f:spec", NULL))
+    JSON_EACH (entry, json_get(set, "metadata", "managedFields")) {
+        EACH (gitop, gitops, ARRAY_SIZE(gitops)) {
+            if (!str_starts_with(json_str(entry, "manager"), gitop->manager) ||
+                !json_get(entry, "fieldsV1", "f:spec", "f:template", "f:spec"))
                 continue;
             CLEANUP_FREE char *line = xasprintf(
                 "%s manages the pod template of NeoSet %s, and reverts this change %s. Make the same "
                 "change in Git",
-                gitops[i].tool, kube_object_name(set), gitops[i].when);
+                gitop->tool, kube_object_name(set), gitop->when);
             warnings_print(&server->warnings, line);
         }
     }

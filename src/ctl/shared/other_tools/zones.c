@@ -13,8 +13,7 @@ static const char *next_zone(struct other_tools *tools, const cJSON *set, const 
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
         const cJSON *all =
             other_tools_objects(tools, kube_resource_info(kinds[i]), kube_object_namespace(set));
-        const cJSON *other = NULL;
-        cJSON_ArrayForEach (other, all) {
+        JSON_EACH (other, all) {
             const char *name = kube_object_name(other);
             if (name && str_equal(kube_object_label(other, ROLLOUT_GROUP_LABEL), group) &&
                 strcmp(name, after) > 0 && (!next || strcmp(name, next) < 0))

@@ -409,8 +409,8 @@ static bool is_idle(const struct archive *archive, const struct chart_versions *
 {
     const struct chart_shared *shared = archive->archives->shared;
     int64_t now_us = env_boot_us(shared->env);
-    for (size_t i = 0; i < running->count; i++)
-        if (semver_compare(&running->items[i], &archive->version) == 0)
+    EACH (item, running->items, running->count)
+        if (semver_compare(item, &archive->version) == 0)
             return false;
     return !archive->attempt && archive->readers == 0 && now_us >= archive->retry_us &&
            now_us - archive->used_us > shared->settings.cache_ttl_us;
@@ -427,8 +427,8 @@ void archives_evict(struct archives *archives, const struct chart_versions *runn
     struct chart_versions on_disk = {0};
     (void)chart_directory_list(env, archives->copies, &on_disk, NULL);
     (void)chart_directory_list(env, settings->pull ? settings->cache_directory : NULL, &on_disk, NULL);
-    for (size_t i = 0; i < on_disk.count; i++)
-        archives_get(archives, &on_disk.items[i]);
+    EACH (item, on_disk.items, on_disk.count)
+        archives_get(archives, item);
     chart_versions_done(&on_disk);
     for (struct archive **link = &archives->list; *link;) {
         if (!is_idle(*link, running)) {

@@ -120,8 +120,8 @@ static bool deliver_listing(struct charts_call *call)
         }
     }
     struct chart_versions obtainable = {0};
-    for (size_t i = 0; i < repository->contents.versions.count; i++)
-        chart_versions_add(&obtainable, &repository->contents.versions.items[i]);
+    EACH (version, repository->contents.versions.items, repository->contents.versions.count)
+        chart_versions_add(&obtainable, version);
     CLEANUP_ERROR struct error *err = NULL;
     int result = chart_directory_list(shared->env, shared->settings.bundled_directory, &obtainable, &err);
     struct chart_listing listing = {

@@ -131,9 +131,9 @@ void helm_free(struct helm *helm)
     env_child_cancel(helm->shared->env, &helm->child);
     while (helm->queue)
         drop_first(helm);
-    for (size_t i = 0; i < ARRAY_SIZE(helm->binaries); i++) {
-        free(helm->binaries[i].version);
-        free(helm->binaries[i].problem);
+    EACH (binary, helm->binaries, ARRAY_SIZE(helm->binaries)) {
+        free(binary->version);
+        free(binary->problem);
     }
     free(helm);
 }

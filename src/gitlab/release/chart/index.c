@@ -133,8 +133,7 @@ static bool read_json(const char *text, size_t length, const char *chart, cJSON 
 static int add_json_entries(const cJSON *entries, struct chart_index *ret, struct error **err)
 {
     struct chart_index index = {0};
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries) {
+    JSON_EACH (entry, entries) {
         const cJSON *urls = json_get(entry, "urls");
         const char *url =
             cJSON_IsArray(urls) && cJSON_IsString(urls->child) ? urls->child->valuestring : NULL;
@@ -175,16 +174,16 @@ int chart_index_parse(const char *text, size_t length, const char *chart, struct
 
 const char *chart_index_url(const struct chart_index *index, const struct semver *version)
 {
-    for (size_t i = 0; i < index->count; i++)
-        if (str_equal(index->entries[i].version.text, version->text))
-            return index->entries[i].url;
+    EACH (entry, index->entries, index->count)
+        if (str_equal(entry->version.text, version->text))
+            return entry->url;
     return NULL;
 }
 
 void chart_index_done(struct chart_index *index)
 {
-    for (size_t i = 0; i < index->count; i++)
-        free(index->entries[i].url);
+    EACH (entry, index->entries, index->count)
+        free(entry->url);
     free(index->entries);
     *index = (struct chart_index){0};
 }

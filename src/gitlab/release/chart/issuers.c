@@ -27,11 +27,7 @@ bool issuers_are_named(const cJSON *annotations)
 
 static bool uses_secret(const cJSON *ingress, const char *name)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(ingress, "spec", "tls", NULL))
-        if (str_equal(json_str(entry, "secretName"), name))
-            return true;
-    return false;
+    return JSON_ANY(entry, json_get(ingress, "spec", "tls"), str_equal(json_str(entry, "secretName"), name));
 }
 
 /* The Secrets that the values name for the subchart's Ingresses. The caller frees the array. */
@@ -57,8 +53,7 @@ static void add_if_issued(cJSON *defaults, const cJSON *core, const char *secret
 {
     CLEANUP_FREE char *issuer = xasprintf("%s-issuer", kube_object_name(core));
     CLEANUP_FREE char *key = xasprintf(SECRET_KEY, secret);
-    const cJSON *ingress = NULL;
-    cJSON_ArrayForEach (ingress, ingresses)
+    JSON_EACH (ingress, ingresses)
         if (str_equal(kube_object_annotation(ingress, ISSUER_ANNOTATION), issuer) &&
             uses_secret(ingress, secret))
             json_set_item(defaults, key, cJSON_CreateTrue());
@@ -66,14 +61,12 @@ static void add_if_issued(cJSON *defaults, const cJSON *core, const char *secret
 
 void issuers_add_defaults(cJSON *defaults, const cJSON *core, int major, const cJSON *ingresses)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(subcharts); i++) {
-        CLEANUP_FREE char *key = xasprintf(SUBCHART_KEY, subcharts[i].name);
+    EACH (subchart, subcharts, ARRAY_SIZE(subcharts)) {
+        CLEANUP_FREE char *key = xasprintf(SUBCHART_KEY, subchart->name);
         json_set_item(defaults, key,
-                      cJSON_CreateBool(!subcharts[i].is_bundled_service || major < FIRST_UNBUNDLED_MAJOR));
-        CLEANUP_JSON cJSON *secrets =
-            named_secrets(json_path(core, "spec", "chart", "values", NULL), &subcharts[i]);
-        const cJSON *secret = NULL;
-        cJSON_ArrayForEach (secret, secrets)
+                      cJSON_CreateBool(!subchart->is_bundled_service || major < FIRST_UNBUNDLED_MAJOR));
+        CLEANUP_JSON cJSON *secrets = named_secrets(json_get(core, "spec", "chart", "values"), subchart);
+        JSON_EACH (secret, secrets)
             add_if_issued(defaults, core, secret->valuestring, ingresses);
     }
 }
@@ -87,14 +80,14 @@ static bool names_issuer(const cJSON *scope)
 
 static bool has_own_certificate(const cJSON *values, const cJSON *defaults, const struct subchart *subchart)
 {
-    const cJSON *own = chart_values_get(values, subchart->path), *item = NULL;
+    const cJSON *own = chart_values_get(values, subchart->path);
     CLEANUP_JSON cJSON *secrets = named_secrets(values, subchart);
-    cJSON_ArrayForEach (item, secrets) {
+    JSON_EACH (item, secrets) {
         CLEANUP_FREE char *key = xasprintf(SECRET_KEY, item->valuestring);
         if (!json_bool_or(defaults, key, false))
             return true;
     }
-    cJSON_ArrayForEach (item, json_get(own, "deployments"))
+    JSON_EACH (item, json_get(own, "deployments"))
         if (names_issuer(item))
             return true;
     return names_issuer(own) || names_issuer(json_get(values, "global"));
@@ -111,11 +104,11 @@ static bool is_undecided(const cJSON *values, const char *path)
 cJSON *issuers_switches(const cJSON *values, const cJSON *defaults)
 {
     cJSON *paths = json_new_array();
-    for (size_t i = 0; i < ARRAY_SIZE(subcharts); i++) {
-        CLEANUP_FREE char *key = xasprintf(SUBCHART_KEY, subcharts[i].name);
-        CLEANUP_FREE char *path = xasprintf(SWITCH_PATH, subcharts[i].path);
+    EACH (subchart, subcharts, ARRAY_SIZE(subcharts)) {
+        CLEANUP_FREE char *key = xasprintf(SUBCHART_KEY, subchart->name);
+        CLEANUP_FREE char *path = xasprintf(SWITCH_PATH, subchart->path);
         if (json_bool_or(defaults, key, false) && is_undecided(values, path) &&
-            !has_own_certificate(values, defaults, &subcharts[i]))
+            !has_own_certificate(values, defaults, subchart))
             json_append_str(paths, path);
     }
     return paths;
@@ -123,11 +116,11 @@ cJSON *issuers_switches(const cJSON *values, const cJSON *defaults)
 
 char *issuers_missing_switch(const cJSON *values, const char *release, const cJSON *ingress)
 {
-    if (issuers_are_named(json_path(ingress, "metadata", "annotations", NULL)))
+    if (issuers_are_named(json_get(ingress, "metadata", "annotations")))
         return NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(subcharts); i++) {
-        CLEANUP_FREE char *secret = xasprintf("%s-%s", release, subcharts[i].secret);
-        CLEANUP_FREE char *path = xasprintf(SWITCH_PATH, subcharts[i].path);
+    EACH (subchart, subcharts, ARRAY_SIZE(subcharts)) {
+        CLEANUP_FREE char *secret = xasprintf("%s-%s", release, subchart->secret);
+        CLEANUP_FREE char *path = xasprintf(SWITCH_PATH, subchart->path);
         if (uses_secret(ingress, secret) && is_undecided(values, path))
             return STEAL(path);
     }

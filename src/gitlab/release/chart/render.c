@@ -75,7 +75,7 @@ static void remove_repeated_items(cJSON *env)
 /* Helm installs a container that repeats an env entry, but server-side apply rejects it. */
 static void collapse_env(const cJSON *node)
 {
-    bool containers = str_equal(node->string, "containers") || str_equal(node->string, "initContainers");
+    bool containers = IS_ONE_OF(node->string, "containers", "initContainers");
     for (const cJSON *child = node->child; child; child = child->next) {
         cJSON *env = containers ? json_get(child, "env") : NULL;
         if (cJSON_IsArray(env))
@@ -95,8 +95,7 @@ static const struct chart_object *find_object(const struct chart_render *render,
                                               const struct chart_object *wanted, const char *namespace)
 {
     size_t length = group_length(wanted->api_version);
-    for (size_t i = 0; i < render->count; i++) {
-        const struct chart_object *object = &render->objects[i];
+    EACH (object, render->objects, render->count) {
         if (!str_equal(object->name, wanted->name) || !str_equal(object->kind, wanted->kind))
             continue;
         bool has_same_group = group_length(object->api_version) == length &&
@@ -112,7 +111,7 @@ static void note_gitlab_version(struct parser *parser, const struct chart_object
 {
     if (!parser->target_version)
         str_replace(&parser->target_version,
-                    text_of(json_path(tree, "metadata", "labels", NULL), "gitlab.com/target-version"));
+                    text_of(json_get(tree, "metadata", "labels"), "gitlab.com/target-version"));
     if (!parser->info_version && str_equal(object->kind, "ConfigMap") &&
         str_ends_with(object->name, "chart-info"))
         str_replace(&parser->info_version, text_of(json_get(tree, "data"), "gitlabVersion"));
@@ -147,7 +146,7 @@ static int add_object(struct parser *parser, const cJSON *tree, struct error **e
         .name = xstrdup(json_str(metadata, "name")),
         .namespace = xstrdup_or_null(text_of(metadata, "namespace")),
         .source = xstrdup(parser->source),
-        .hook = xstrdup_or_null(json_path_str(metadata, "annotations", "helm.sh/hook", NULL)),
+        .hook = xstrdup_or_null(json_str(metadata, "annotations", "helm.sh/hook")),
         .json = xstrdup(json), /* without the printer's spare room */
     };
     note_gitlab_version(parser, object, tree);
@@ -166,8 +165,7 @@ static int add_document(struct parser *parser, const cJSON *tree, struct error *
         return add_object(parser, tree, err);
     const char *api_version = text_of(tree, "apiVersion");
     CLEANUP_FREE char *item_kind = xstrndup(kind, strlen(kind) - strlen("List"));
-    cJSON *item;
-    cJSON_ArrayForEach (item, items) {
+    JSON_EACH_MUTABLE (item, items) {
         /* As for kubectl, the items of a RoleList need not say that they are Roles. */
         if (api_version && cJSON_IsObject(item) && !json_get(item, "kind") && !json_get(item, "apiVersion")) {
             json_add_str(item, "apiVersion", api_version);
@@ -231,10 +229,8 @@ static cJSON *find_generated_keys(const struct chart_object *secret, const struc
     CLEANUP_JSON cJSON *b = chart_object_tree(other);
     cJSON *keys = json_new_array();
     for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
-        const cJSON *value = NULL;
-        cJSON_ArrayForEach (value, json_get(a, maps[i]))
-            if (value->string &&
-                !str_equal(value->valuestring, json_str(json_get(b, maps[i]), value->string)))
+        JSON_EACH (value, json_get(a, maps[i]))
+            if (value->string && !str_equal(value->valuestring, json_str(b, maps[i], value->string)))
                 json_append_str(keys, value->string);
     }
     return keys;
@@ -244,8 +240,7 @@ char *chart_render_mark_unstable(struct chart_render *a, const struct chart_rend
 {
     CLEANUP_BUF struct buf names = BUF_INIT(4096);
     size_t count = 0;
-    for (size_t i = 0; i < a->count; i++) {
-        struct chart_object *object = &a->objects[i];
+    EACH_MUTABLE (object, a->objects, a->count) {
         const struct chart_object *other = find_object(b, object, NULL);
         if (other && str_equal(object->json, other->json))
             continue;
@@ -262,10 +257,7 @@ char *chart_render_mark_unstable(struct chart_render *a, const struct chart_rend
 
 bool chart_render_is_unstable(const struct chart_render *render)
 {
-    for (size_t i = 0; i < render->count; i++)
-        if (render->objects[i].stability != CHART_STABLE)
-            return true;
-    return false;
+    return ANY(object, render->objects, render->count, object->stability != CHART_STABLE);
 }
 
 struct chart_render *chart_render_ref(struct chart_render *render)
@@ -278,8 +270,7 @@ void chart_render_unref(struct chart_render *render)
 {
     if (!render || --render->references > 0)
         return;
-    for (size_t i = 0; i < render->count; i++) {
-        struct chart_object *object = &render->objects[i];
+    EACH_MUTABLE (object, render->objects, render->count) {
         free(object->api_version);
         free(object->kind);
         free(object->name);

@@ -23,8 +23,8 @@ static void parse_index(void *context)
     if (chart_index_parse(buf_text(&download->body), download->body.length, CHART_NAME, &parsed->index,
                           &download->failure) < 0)
         return;
-    for (size_t i = 0; i < parsed->index.count; i++)
-        chart_versions_add(&parsed->versions, &parsed->index.entries[i].version);
+    EACH (entry, parsed->index.entries, parsed->index.count)
+        chart_versions_add(&parsed->versions, &entry->version);
     parsed->etag = STEAL(download->etag);
 }
 

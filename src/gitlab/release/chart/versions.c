@@ -27,8 +27,7 @@ bool chart_versions_has(const struct chart_versions *versions, const struct semv
 
 void chart_versions_add_json(struct chart_versions *versions, const cJSON *array)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach (item, array) {
+    JSON_EACH (item, array) {
         struct semver version;
         if (cJSON_IsString(item) && semver_parse(item->valuestring, &version))
             chart_versions_add(versions, &version);

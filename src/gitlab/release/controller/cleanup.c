@@ -86,9 +86,9 @@ static enum progress prune(struct pass *pass, const struct response *object)
 /* Sets the field to the recorded entries that are still wanted. */
 static void keep_only(const struct pass *pass, cJSON *fields, const char *field, const cJSON *wanted)
 {
-    const cJSON *recorded = json_get(pass_status(pass), field), *entry = NULL;
+    const cJSON *recorded = json_get(pass_status(pass), field);
     cJSON *kept = recorded ? json_add_array(fields, field) : NULL;
-    cJSON_ArrayForEach (entry, recorded)
+    JSON_EACH (entry, recorded)
         if (cJSON_IsString(entry) && json_has_str(wanted, entry->valuestring))
             json_append_str(kept, entry->valuestring);
 }
@@ -110,12 +110,11 @@ static enum progress record_cleanup(struct pass *pass)
 static enum progress clean_up(struct pass *pass)
 {
     CLEANUP_JSON cJSON *forbidden = json_new_array();
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_get(pass_status(pass), "renderedKinds"))
+    JSON_EACH (entry, json_get(pass_status(pass), "renderedKinds"))
         if (cJSON_IsString(entry))
             pass_collect(pass, list_recorded(pass, entry->valuestring, forbidden));
     AWAIT(pass_visit_objects(pass, prune));
-    cJSON_ArrayForEach (entry, forbidden)
+    JSON_EACH (entry, forbidden)
         release_event(pass->release, true, "CleanupSkipped",
                       "The chart no longer renders %s, and the controller may not list that kind. Delete any "
                       "that have the label " RELEASE_UID_LABEL "=%s yourself.",

@@ -218,7 +218,7 @@ static enum progress continue_run(struct pass *pass, const struct hook_run *run)
 
 static enum progress retry_run(struct pass *pass, const struct hook_run *run)
 {
-    const char *message = json_path_str(pass_status(pass), "hooks", "message", NULL);
+    const char *message = json_str(pass_status(pass), "hooks", "message");
     AWAIT(delete_by_policy(pass, run));
     operations_end(pass, "hooks", "failed", message);
     if (env_wall_us(pass->services->env) >= run->retry_wall_us)

@@ -46,15 +46,14 @@ enum progress losses_check_bundled(struct pass *pass)
     if (target->running.major >= FIRST_UNBUNDLED_MAJOR || target->next.major < FIRST_UNBUNDLED_MAJOR)
         return DONE;
     CLEANUP_JSON cJSON *used = json_new_array();
-    for (size_t i = 0; i < ARRAY_SIZE(bundled); i++) {
+    EACH (item, bundled, ARRAY_SIZE(bundled)) {
         const struct response *list = NULL;
-        const cJSON *live = NULL;
-        AWAIT(pass_list_kind(pass, "apps", bundled[i].kind, &list));
-        cJSON_ArrayForEach (live, list->body) {
-            if (!is_in_use(pass, &bundled[i], live))
+        AWAIT(pass_list_kind(pass, "apps", item->kind, &list));
+        JSON_EACH (live, list->body) {
+            if (!is_in_use(pass, item, live))
                 continue;
             CLEANUP_FREE char *name =
-                xasprintf("%s %s (set %s)", bundled[i].kind, kube_object_name(live), bundled[i].replacement);
+                xasprintf("%s %s (set %s)", item->kind, kube_object_name(live), item->replacement);
             json_append_str(used, name);
         }
     }
@@ -79,9 +78,8 @@ static enum progress find_removed(struct pass *pass, const char *entry, cJSON *n
     if (!routes_is_kind(kind) && !str_equal(kind, "StatefulSet"))
         return DONE;
     const struct response *list = NULL;
-    const cJSON *live = NULL;
     enum progress progress = pass_list(pass, ref.resource, ref.namespace, NULL, &list);
-    cJSON_ArrayForEach (live, list->body) {
+    JSON_EACH (live, list->body) {
         ref.name = kube_object_name(live);
         if (!ref.name || !policy_may_prune(pass->core, ref.resource, live))
             continue;
@@ -96,8 +94,8 @@ static enum progress find_removed(struct pass *pass, const char *entry, cJSON *n
 bool task_check_removals(struct pass *pass)
 {
     CLEANUP_JSON cJSON *removed = json_new_array();
-    const cJSON *kinds = pass->is_hop ? json_get(pass_status(pass), "renderedKinds") : NULL, *entry = NULL;
-    cJSON_ArrayForEach (entry, kinds) {
+    const cJSON *kinds = pass->is_hop ? json_get(pass_status(pass), "renderedKinds") : NULL;
+    JSON_EACH (entry, kinds) {
         enum progress progress =
             cJSON_IsString(entry) ? find_removed(pass, entry->valuestring, removed) : DONE;
         if (progress == PENDING || progress == WAITING)
@@ -164,7 +162,7 @@ bool task_check_certificates(struct pass *pass)
         const cJSON *live = NULL;
         if (path && pass_get(pass, &object->ref, &live) == PENDING)
             return false;
-        if (!path || issuers_are_named(json_path(live, "metadata", "annotations", NULL)))
+        if (!path || issuers_are_named(json_get(live, "metadata", "annotations")))
             continue;
         json_append_str(ingresses, object->name);
         strings_add_once(switches, path);
@@ -193,13 +191,12 @@ static enum progress find_other_route(struct pass *pass, const cJSON *services, 
     enum progress result = DONE;
     for (size_t i = 0; i < ARRAY_SIZE(kinds) && !*ret; i++) {
         const struct response *list = NULL;
-        const cJSON *live = NULL;
         enum progress progress = pass_list_kind(pass, kinds[i][0], kinds[i][1], &list);
         if (progress == PENDING || progress == WAITING)
             return progress;
         if (progress == FAILED)
             result = FAILED;
-        cJSON_ArrayForEach (live, list->body)
+        JSON_EACH (live, list->body)
             if (!policy_may_prune(pass->core, list->ref.resource, live) && routes_lead_to(live, services))
                 *ret = true;
     }

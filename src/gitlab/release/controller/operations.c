@@ -60,12 +60,11 @@ static void observe_edit(struct pass *pass)
  * chart in the repository, and is then not attributed to the last editor. */
 static bool explains_upgrade(const struct pass *pass, const cJSON *detail)
 {
-    const cJSON *changes = json_get(detail, HISTORY_CHANGES), *item = NULL;
-    cJSON_ArrayForEach (item, changes)
+    const cJSON *changes = json_get(detail, HISTORY_CHANGES);
+    JSON_EACH (item, changes)
         if (str_starts_with(json_str(item, HISTORY_PATH), "spec.version."))
             return true;
-    return !changes &&
-           str_equal(json_path_str(pass->core, "spec", "version", "version", NULL), pass->target.goal.text);
+    return !changes && str_equal(json_str(pass->core, "spec", "version", "version"), pass->target.goal.text);
 }
 
 cJSON *operation_origin(const struct pass *pass)
@@ -85,7 +84,7 @@ void operation_describe(const struct pass *pass, enum pass_operation operation, 
     request->operation_resource = KUBE_GITLABCORE;
     str_replace(&request->operation_namespace, pass->release->namespace);
     str_replace(&request->operation_name, pass->release->name);
-    if (str_equal(kind, "install") || str_equal(kind, "upgrade")) {
+    if (IS_ONE_OF(kind, "install", "upgrade")) {
         request->come_from = xstrdup(pass->target.running.text);
         request->go_to = xstrdup(pass->target.next.text);
     } else if (operation == OPERATION_HOOKS || operation == OPERATION_RELEASE) {

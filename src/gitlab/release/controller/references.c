@@ -44,13 +44,13 @@ static void report(struct pass *pass, const cJSON *missing, const char *refusal)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     const char *reason = NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
-        const cJSON *phrases = json_get(missing, needs[i].reason);
+    EACH (need, needs, ARRAY_SIZE(needs)) {
+        const cJSON *phrases = json_get(missing, need->reason);
         if (!phrases)
             continue;
         CLEANUP_FREE char *names = strings_join(phrases, ", ", NAMED_MAX);
-        buf_addf(&text, "%s%s %s. %s", reason ? " " : "", needs[i].problem, names, needs[i].remedy);
-        reason = reason ? reason : needs[i].reason;
+        buf_addf(&text, "%s%s %s. %s", reason ? " " : "", need->problem, names, need->remedy);
+        reason = reason ? reason : need->reason;
     }
     if (reason)
         pass_condition(pass, REFERENCES_RESOLVED, false, reason, "%s", buf_text(&text));
@@ -67,8 +67,7 @@ bool task_check_references(struct pass *pass)
     CLEANUP_JSON cJSON *missing = json_new_object();
     CLEANUP_FREE char *refusal = NULL;
     bool is_known = true;
-    const cJSON *reference = NULL;
-    cJSON_ArrayForEach (reference, pass->chart->required) {
+    JSON_EACH (reference, pass->chart->required) {
         bool exists = true;
         enum progress progress = check_reference(pass, reference, &exists);
         is_known = is_known && progress != PENDING && progress != WAITING;

@@ -338,8 +338,7 @@ enum progress resize_finish_all(struct pass *pass, const char *namespace)
     }
     const struct response *backups = NULL;
     AWAIT(pass_list(pass, KUBE_REVISION, namespace, BACKUP_LABEL, &backups));
-    const cJSON *backup = NULL;
-    cJSON_ArrayForEach (backup, backups->body) {
+    JSON_EACH (backup, backups->body) {
         const cJSON *manifest = backup_resize_manifest(backup);
         if (policy_has_release_label(pass->core, manifest))
             AWAIT(start(pass, &(struct kube_ref){KUBE_STATEFULSET, namespace, kube_object_name(manifest)},

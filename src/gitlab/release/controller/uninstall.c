@@ -34,8 +34,7 @@ static void list_everything(struct pass *pass)
             kube_catalog_find(reconciler->catalog, kind->api_version, kind->info.kind, &resource) < 0)
             continue;
         list_kind(pass, resource, kind->info.namespaced ? pass->release->namespace : NULL);
-        const cJSON *other = NULL;
-        cJSON_ArrayForEach (other, reconciler->policy.namespaces)
+        JSON_EACH (other, reconciler->policy.namespaces)
             if (kind->info.namespaced)
                 list_kind(pass, resource, other->valuestring);
     }

@@ -27,7 +27,7 @@ static bool has_begun_hop(const struct pass *pass)
 
 static enum progress read_source(struct pass *pass, const cJSON **ret)
 {
-    const char *name = json_path_str(pass->core, "spec", "version", "versionRef", "name", NULL);
+    const char *name = json_str(pass->core, "spec", "version", "versionRef", "name");
     if (name && !*name)
         name = NULL;
     release_watch_source(pass->release, name);

@@ -48,10 +48,10 @@ static const char *reason_of(const struct pass *pass, const struct volume_survey
         {"Refused", str_equal(resize, "Failed") ? survey->too_small : NULL},
         {VOLUMES_UNVERIFIED, survey->too_small ? survey->too_small : survey->unbound},
     };
-    for (size_t i = 0; i < ARRAY_SIZE(findings); i++) {
-        *ret_detail = findings[i].detail;
+    EACH (finding, findings, ARRAY_SIZE(findings)) {
+        *ret_detail = finding->detail;
         if (*ret_detail)
-            return findings[i].reason;
+            return finding->reason;
     }
     *ret_detail = survey->excessive;
     return VOLUMES_AS_DECLARED;

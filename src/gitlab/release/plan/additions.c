@@ -74,8 +74,7 @@ static struct place enter(const struct place *place, const char *element, const 
 static cJSON *find_added(const cJSON *theirs, const struct place *place, cJSON *paths)
 {
     CLEANUP_JSON cJSON *added = json_new_object();
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, theirs) {
+    JSON_EACH (field, theirs) {
         if (!field->string || str_equal(field->string, "."))
             continue;
         CLEANUP_FREE char *path = extend_path(place->path, field->string);
@@ -143,7 +142,7 @@ static struct additions conclude(cJSON *entries, const cJSON *removed)
 static char *kept_prefix(const cJSON *core)
 {
     const cJSON *status = json_get(core, "status");
-    const char *hop = json_path_str(status, "upgrade", "version", NULL);
+    const char *hop = json_str(status, "upgrade", "version");
     const char *version = hop ? hop : json_str(status, "version"), *values = json_str(status, "valuesDigest");
     return xasprintf(RELEASE_KEPT_MANAGER "%s/%.8s:", version ? version : "", values ? values : "");
 }
@@ -158,8 +157,7 @@ static char *still_kept_prefix(const cJSON *core, enum object_role role)
 static cJSON *manual_fields(const cJSON *live)
 {
     cJSON *set = json_new_object();
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live))
+    JSON_EACH (entry, fields_entries(live))
         if (fields_are_manual(entry))
             kube_fields_add(set, json_get(entry, "fieldsV1"));
     return set;
@@ -174,8 +172,7 @@ struct additions additions_find_manual(const cJSON *core, enum object_role role,
     CLEANUP_JSON cJSON *kept = json_new_array();
     const struct place top = {"", desired, our_fields(live), manual};
     cJSON *entries = NULL;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live)) {
+    JSON_EACH (entry, fields_entries(live)) {
         if (!fields_are_manual(entry))
             continue;
         CLEANUP_JSON cJSON *paths = json_new_array();
@@ -194,11 +191,8 @@ struct additions additions_find_manual(const cJSON *core, enum object_role role,
 
 static bool keeps_replicas(const cJSON *live, const char *prefix)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live))
-        if (fields_own_replicas(entry) && str_starts_with(json_str(entry, "manager"), prefix))
-            return true;
-    return false;
+    return JSON_ANY(entry, fields_entries(live),
+                    fields_own_replicas(entry) && str_starts_with(json_str(entry, "manager"), prefix));
 }
 
 bool additions_keep_replicas(const cJSON *core, enum object_role role, const cJSON *live)
@@ -225,8 +219,7 @@ cJSON *additions_keep(const cJSON *core, const struct release_object *object, co
     CLEANUP_JSON cJSON *manual = manual_fields(live);
     const struct place top = {"", NULL, our_fields(live), manual};
     cJSON *entries = NULL;
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live)) {
+    JSON_EACH (entry, fields_entries(live)) {
         if (!fields_are_manual(entry) || str_starts_with(json_str(entry, "manager"), RELEASE_KEPT_MANAGER))
             continue;
         CLEANUP_JSON cJSON *added = find_added(json_get(entry, "fieldsV1"), &top, NULL);
@@ -249,8 +242,7 @@ cJSON *additions_keep(const cJSON *core, const struct release_object *object, co
 char *additions_describe_foreign(const cJSON *desired, const cJSON *live)
 {
     CLEANUP_JSON cJSON *sentences = json_new_array();
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live)) {
+    JSON_EACH (entry, fields_entries(live)) {
         if (!fields_are_foreign(entry))
             continue;
         const cJSON *theirs = json_get(entry, "fieldsV1");
@@ -291,8 +283,7 @@ static cJSON *find_added_below(const cJSON *theirs, const struct place *place, c
     size_t length = 1 + strcspn(rest + 1, ".[");
     CLEANUP_FREE char *wanted = xasprintf("f:%.*s", (int)length, rest);
     CLEANUP_JSON cJSON *added = json_new_object();
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, theirs) {
+    JSON_EACH (field, theirs) {
         if (!field->string ||
             (is_index ? !str_starts_with(field->string, "k:") : !str_equal(field->string, wanted)))
             continue;
@@ -332,8 +323,8 @@ static void take_refused(cJSON **entries, cJSON *removed, const cJSON *desired, 
     CLEANUP_FREE char *scope = scope_of(field);
     if (!scope)
         return;
-    const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER), *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live)) {
+    const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER);
+    JSON_EACH (entry, fields_entries(live)) {
         if (entry == ours || json_str(entry, "subresource"))
             continue;
         const cJSON *theirs = json_get(entry, "fieldsV1");
@@ -361,8 +352,7 @@ struct additions additions_find_refused(const cJSON *desired, const cJSON *live,
 {
     CLEANUP_JSON cJSON *removed = json_new_array();
     cJSON *entries = NULL;
-    const cJSON *cause = NULL;
-    cJSON_ArrayForEach (cause, causes)
+    JSON_EACH (cause, causes)
         take_refused(&entries, removed, desired, live, cause);
     return conclude(entries, removed);
 }

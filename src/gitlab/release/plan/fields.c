@@ -11,7 +11,7 @@ enum { NAMED_MAX = 3 };
 
 const cJSON *fields_entries(const cJSON *live)
 {
-    return json_path(live, "metadata", "managedFields", NULL);
+    return json_get(live, "metadata", "managedFields");
 }
 
 const char *fields_author(const cJSON *entry)
@@ -74,8 +74,7 @@ char *fields_entry_digest(const cJSON *live)
 /* A key may name a defaulted field, such as a port's protocol, that the manifest omits. */
 static bool has_key(const cJSON *item, const cJSON *key)
 {
-    const cJSON *part = NULL;
-    cJSON_ArrayForEach (part, key) {
+    JSON_EACH (part, key) {
         const cJSON *value = json_get(item, part->string);
         bool is_default = !str_equal(part->string, "protocol") || str_equal(part->valuestring, "TCP");
         if (value ? !json_equal(value, part) : !is_default)
@@ -103,8 +102,7 @@ const cJSON *fields_follow(const cJSON *desired, const char *element)
 static void add_order(cJSON *order, const cJSON *ours, const cJSON *value)
 {
     CLEANUP_JSON cJSON *keys = json_new_array();
-    const cJSON *field = NULL, *item = NULL, *key = NULL;
-    cJSON_ArrayForEach (field, ours) {
+    JSON_EACH (field, ours) {
         const cJSON *inner = field->child ? fields_follow(value, field->string) : NULL;
         if (inner)
             add_order(order, field, inner);
@@ -113,8 +111,8 @@ static void add_order(cJSON *order, const cJSON *ours, const cJSON *value)
             json_parse(field->string + 2, strlen(field->string + 2), &parsed, NULL) == 0)
             json_append_item(keys, parsed);
     }
-    cJSON_ArrayForEach (item, value)
-        cJSON_ArrayForEach (key, keys)
+    JSON_EACH (item, value)
+        JSON_EACH (key, keys)
             if (has_key(item, key))
                 json_append_item(order, json_copy(key));
 }
@@ -122,23 +120,22 @@ static void add_order(cJSON *order, const cJSON *ours, const cJSON *value)
 char *fields_order_digest(const cJSON *live)
 {
     CLEANUP_JSON cJSON *order = json_new_array();
-    add_order(order, json_path(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec", NULL),
+    add_order(order, json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec"),
               json_get(live, "spec"));
     return release_digest(order);
 }
 
 static void keep_order(const cJSON *ours, cJSON *desired, const cJSON *live)
 {
-    const cJSON *field = NULL, *item = NULL;
-    cJSON_ArrayForEach (field, ours) {
+    JSON_EACH (field, ours) {
         cJSON *inner = field->child ? (cJSON *)fields_follow(desired, field->string) : NULL;
         if (inner)
             keep_order(field, inner, fields_follow(live, field->string));
     }
     if (!cJSON_IsArray(desired))
         return;
-    cJSON_ArrayForEach (item, live)
-        cJSON_ArrayForEach (field, ours) {
+    JSON_EACH (item, live)
+        JSON_EACH (field, ours) {
             cJSON *same = fields_follow(live, field->string) == item
                               ? (cJSON *)fields_follow(desired, field->string)
                               : NULL;
@@ -149,7 +146,7 @@ static void keep_order(const cJSON *ours, cJSON *desired, const cJSON *live)
 
 void fields_keep_order(cJSON *desired, const cJSON *live)
 {
-    keep_order(json_path(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec", NULL),
+    keep_order(json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec"),
                json_get(desired, "spec"), json_get(live, "spec"));
 }
 
@@ -180,8 +177,7 @@ static void find_taken(const cJSON *theirs, const cJSON *ours, const cJSON *desi
 /* `kubectl scale --replicas=0` leaves the field without a manager. */
 static bool was_scaled_to_zero(const cJSON *desired, const cJSON *live)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live))
+    JSON_EACH (entry, fields_entries(live))
         if (fields_own_replicas(entry))
             return false;
     return workload_is_scaled_to_zero(live) && json_int64_or(json_get(desired, "spec"), "replicas", 0) > 0;
@@ -189,9 +185,9 @@ static bool was_scaled_to_zero(const cJSON *desired, const cJSON *live)
 
 static char *join_drift(const cJSON *desired, const cJSON *live, bool with_fields)
 {
-    const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER), *entry = NULL;
+    const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER);
     CLEANUP_JSON cJSON *changes = json_new_array();
-    cJSON_ArrayForEach (entry, fields_entries(live)) {
+    JSON_EACH (entry, fields_entries(live)) {
         const char *manager = fields_author(entry);
         if (entry == ours || !*manager || str_equal(manager, RELEASE_REPLICAS_MANAGER))
             continue;
@@ -226,8 +222,7 @@ cJSON *fields_unshare(const cJSON *live)
         return NULL;
     CLEANUP_JSON cJSON *entries = json_copy(fields_entries(live));
     bool has_changed = false;
-    cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, entries) {
+    JSON_EACH_MUTABLE (entry, entries) {
         bool is_update = str_equal(json_str(entry, "operation"), "Update") && !json_str(entry, "subresource");
         if ((is_update || fields_are_manual(entry)) &&
             kube_fields_remove(json_get(entry, "fieldsV1"), json_get(ours, "fieldsV1")))
@@ -239,15 +234,15 @@ cJSON *fields_unshare(const cJSON *live)
 
 bool fields_own_replicas(const cJSON *entry)
 {
-    return json_path(entry, "fieldsV1", "f:spec", "f:replicas", NULL) != NULL;
+    return json_get(entry, "fieldsV1", "f:spec", "f:replicas") != NULL;
 }
 
 bool fields_would_reset_replicas(const cJSON *desired, const cJSON *live)
 {
-    const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER), *entry = NULL;
-    if (json_path(desired, "spec", "replicas", NULL) || !json_path(live, "spec", "replicas", NULL))
+    const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER);
+    if (json_get(desired, "spec", "replicas") || !json_get(live, "spec", "replicas"))
         return false;
-    cJSON_ArrayForEach (entry, fields_entries(live))
+    JSON_EACH (entry, fields_entries(live))
         if (entry != ours && fields_own_replicas(entry))
             return false;
     return fields_own_replicas(ours);
@@ -255,27 +250,26 @@ bool fields_would_reset_replicas(const cJSON *desired, const cJSON *live)
 
 static bool owns_service_account(const cJSON *spec_fields)
 {
-    return json_path(spec_fields, "f:template", "f:spec", "f:serviceAccountName", NULL) != NULL;
+    return json_get(spec_fields, "f:template", "f:spec", "f:serviceAccountName") != NULL;
 }
 
 bool fields_have_unowned_service_account(const cJSON *live)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, fields_entries(live))
-        if (owns_service_account(json_path(entry, "fieldsV1", "f:spec", NULL)))
+    JSON_EACH (entry, fields_entries(live))
+        if (owns_service_account(json_get(entry, "fieldsV1", "f:spec")))
             return false;
-    return json_path(live, "spec", "template", "spec", "serviceAccountName", NULL) != NULL;
+    return json_get(live, "spec", "template", "spec", "serviceAccountName") != NULL;
 }
 
 void fields_clear_service_account(cJSON *desired, const cJSON *live)
 {
-    const cJSON *ours = json_path(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec", NULL);
+    const cJSON *ours = json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec");
     cJSON *spec = json_get(desired, "spec");
     if (json_get(spec, "jobTemplate")) {
-        spec = json_path(spec, "jobTemplate", "spec", NULL);
-        ours = json_path(ours, "f:jobTemplate", "f:spec", NULL);
+        spec = json_get(spec, "jobTemplate", "spec");
+        ours = json_get(ours, "f:jobTemplate", "f:spec");
     }
-    cJSON *pod = json_path(spec, "template", "spec", NULL);
+    cJSON *pod = json_get(spec, "template", "spec");
     if (cJSON_IsObject(pod) && owns_service_account(ours) && !json_get(pod, "serviceAccountName") &&
         !json_get(pod, "serviceAccount"))
         json_add_str(pod, "serviceAccount", "");

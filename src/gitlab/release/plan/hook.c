@@ -74,7 +74,7 @@ bool hook_is_awaited(enum kube_resource resource)
 /* Success comes first: a hook that finished while the controller was down has not timed out. */
 enum hook_result hook_result(enum kube_resource resource, const cJSON *live, int64_t wall_us)
 {
-    const char *phase = json_path_str(live, "status", "phase", NULL);
+    const char *phase = json_str(live, "status", "phase");
     if (!hook_is_awaited(resource) || kube_object_condition_is_true(live, "Complete") ||
         str_equal(phase, "Succeeded"))
         return HOOK_SUCCEEDED;
@@ -99,7 +99,7 @@ static int64_t retry_time(const cJSON *hooks, int64_t attempt)
 
 struct hook_run hook_run_read(const cJSON *core, const char *version)
 {
-    const cJSON *hooks = json_path(core, "status", "hooks", NULL);
+    const cJSON *hooks = json_get(core, "status", "hooks");
     struct hook_run run = {.state = HOOK_RUN_DUE};
     if (json_int64_or(hooks, "generation", -1) != spec_generation(core) ||
         !str_equal(json_str(hooks, "version"), version))
@@ -117,7 +117,7 @@ struct hook_run hook_run_read(const cJSON *core, const char *version)
 
 char *hook_run_mark(const cJSON *core, size_t index)
 {
-    const cJSON *hooks = json_path(core, "status", "hooks", NULL);
+    const cJSON *hooks = json_get(core, "status", "hooks");
     const char *version = json_str(hooks, "version");
     return xasprintf("uid=%s,generation=%" PRId64 ",version=%s,attempt=%" PRId64 ",hook=%zu",
                      kube_object_uid(core), json_int64_or(hooks, "generation", 0), version ? version : "",

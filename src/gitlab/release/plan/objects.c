@@ -186,8 +186,7 @@ char *strings_join(const cJSON *array, const char *separator, int limit)
 {
     struct buf text = BUF_INIT(JOINED_MAX);
     int count = 0;
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, array)
+    JSON_EACH (item, array)
         if (count++ < limit)
             buf_addf(&text, "%s%s", count > 1 ? separator : "", item->valuestring);
     if (count > limit)

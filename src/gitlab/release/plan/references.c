@@ -48,23 +48,21 @@ static void add_sources(const struct search *search, const cJSON *holder)
 
 static void add_containers(const struct search *search, const cJSON *containers)
 {
-    const cJSON *container = NULL, *item = NULL;
-    cJSON_ArrayForEach (container, containers) {
-        cJSON_ArrayForEach (item, json_get(container, "env"))
+    JSON_EACH (container, containers) {
+        JSON_EACH (item, json_get(container, "env"))
             add_sources(search, json_get(item, "valueFrom"));
-        cJSON_ArrayForEach (item, json_get(container, "envFrom"))
+        JSON_EACH (item, json_get(container, "envFrom"))
             add_sources(search, item);
     }
 }
 
 static void add_pod(const struct search *search, const cJSON *spec)
 {
-    const cJSON *volume = NULL, *source = NULL;
     add_containers(search, json_get(spec, "initContainers"));
     add_containers(search, json_get(spec, "containers"));
-    cJSON_ArrayForEach (volume, json_get(spec, "volumes")) {
+    JSON_EACH (volume, json_get(spec, "volumes")) {
         add_sources(search, volume);
-        cJSON_ArrayForEach (source, json_path(volume, "projected", "sources", NULL))
+        JSON_EACH (source, json_get(volume, "projected", "sources"))
             add_sources(search, source);
     }
 }
@@ -72,8 +70,7 @@ static void add_pod(const struct search *search, const cJSON *spec)
 static void add_targets(const struct search *search, const cJSON *targets, const char *group,
                         const char *kind)
 {
-    const cJSON *target = NULL;
-    cJSON_ArrayForEach (target, targets) {
+    JSON_EACH (target, targets) {
         const char *namespace = json_str(target, "namespace"), *named_kind = json_str(target, "kind");
         if (!named_kind || str_equal(named_kind, kind))
             add_in(search, group, kind, namespace ? namespace : search->user->namespace,
@@ -83,10 +80,9 @@ static void add_targets(const struct search *search, const cJSON *targets, const
 
 static void add_gateway_or_route(const struct search *search, const cJSON *spec)
 {
-    const cJSON *listener = NULL;
     add(search, GATEWAY_GROUP, "GatewayClass", json_str(spec, "gatewayClassName"));
-    cJSON_ArrayForEach (listener, json_get(spec, "listeners"))
-        add_targets(search, json_path(listener, "tls", "certificateRefs", NULL), "", "Secret");
+    JSON_EACH (listener, json_get(spec, "listeners"))
+        add_targets(search, json_get(listener, "tls", "certificateRefs"), "", "Secret");
     add_targets(search, json_get(spec, "parentRefs"), GATEWAY_GROUP, "Gateway");
 }
 
@@ -101,6 +97,6 @@ void references_add(cJSON *references, const struct kube_ref *ref, const cJSON *
     if (str_equal(info->group, GATEWAY_GROUP))
         add_gateway_or_route(&(struct search){references, ref, NEEDED_BY_GATEWAY}, spec);
     if (str_equal(info->kind, "CronJob"))
-        spec = json_path(spec, "jobTemplate", "spec", NULL);
-    add_pod(&search, ref->resource == KUBE_POD ? spec : json_path(spec, "template", "spec", NULL));
+        spec = json_get(spec, "jobTemplate", "spec");
+    add_pod(&search, ref->resource == KUBE_POD ? spec : json_get(spec, "template", "spec"));
 }

@@ -72,8 +72,7 @@ static const char *complaint(const cJSON *cause)
 
 static bool are_all_immutable(const cJSON *causes)
 {
-    const cJSON *cause = NULL;
-    cJSON_ArrayForEach (cause, causes)
+    JSON_EACH (cause, causes)
         if (!json_bool_or(cause, "immutable", false))
             return false;
     return causes != NULL;
@@ -82,8 +81,7 @@ static bool are_all_immutable(const cJSON *causes)
 static char *join_complaints(const cJSON *causes)
 {
     CLEANUP_JSON cJSON *parts = json_new_array();
-    const cJSON *cause = NULL;
-    cJSON_ArrayForEach (cause, causes) {
+    JSON_EACH (cause, causes) {
         const char *field = json_str(cause, "field");
         CLEANUP_FREE char *part = str_equal(field, "immutable") && json_bool_or(cause, "immutable", false)
                                       ? xstrdup("it has `immutable: true`")
@@ -114,8 +112,7 @@ char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, con
         return NULL;
     /* With new values, the edit is to blame only if it touched a refused field. */
     bool is_edit = is_same_manifest;
-    const cJSON *cause = NULL;
-    cJSON_ArrayForEach (cause, causes) {
+    JSON_EACH (cause, causes) {
         CLEANUP_FREE char *field = xasprintf(" %s", json_str(cause, "field"));
         is_edit = is_edit || strstr(drift, field);
     }
@@ -132,8 +129,7 @@ char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, con
 
 bool refusal_is_about_addresses(const cJSON *causes)
 {
-    const cJSON *cause = NULL;
-    cJSON_ArrayForEach (cause, causes)
+    JSON_EACH (cause, causes)
         if (!is_address(cause))
             return false;
     return causes != NULL;
@@ -141,8 +137,7 @@ bool refusal_is_about_addresses(const cJSON *causes)
 
 static bool has_node_port(const cJSON *spec, int64_t number)
 {
-    const cJSON *port = NULL;
-    cJSON_ArrayForEach (port, json_get(spec, "ports"))
+    JSON_EACH (port, json_get(spec, "ports"))
         if (json_int64_or(port, "nodePort", -1) == number)
             return true;
     return json_int64_or(spec, "healthCheckNodePort", -1) == number;
@@ -150,8 +145,8 @@ static bool has_node_port(const cJSON *spec, int64_t number)
 
 bool refusal_holds_address(const cJSON *holder, const cJSON *service)
 {
-    const cJSON *held = json_get(holder, "spec"), *wanted = json_get(service, "spec"), *port = NULL;
-    cJSON_ArrayForEach (port, json_get(wanted, "ports"))
+    const cJSON *held = json_get(holder, "spec"), *wanted = json_get(service, "spec");
+    JSON_EACH (port, json_get(wanted, "ports"))
         if (has_node_port(held, json_int64_or(port, "nodePort", -2)))
             return true;
     const char *address = json_str(wanted, "clusterIP");
@@ -161,8 +156,8 @@ bool refusal_holds_address(const cJSON *holder, const cJSON *service)
 
 void refusal_remove_addresses(cJSON *service)
 {
-    cJSON *spec = json_get(service, "spec"), *port = NULL;
-    cJSON_ArrayForEach (port, json_get(spec, "ports"))
+    cJSON *spec = json_get(service, "spec");
+    JSON_EACH_MUTABLE (port, json_get(spec, "ports"))
         json_remove(port, "nodePort");
     json_remove(spec, "healthCheckNodePort");
     if (str_equal(json_str(spec, "clusterIP"), "None"))

@@ -37,10 +37,8 @@ static const struct own_kind {
 
 static const struct own_kind *find_own_kind(const struct kube_resource_info *info)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(own_kinds); i++)
-        if (str_equal(own_kinds[i].group, info->group) && str_equal(own_kinds[i].plural, info->plural))
-            return &own_kinds[i];
-    return NULL;
+    return FIND(own_kind, own_kinds, ARRAY_SIZE(own_kinds),
+                str_equal(own_kind->group, info->group) && str_equal(own_kind->plural, info->plural));
 }
 
 bool rights_are_own(const struct kube_resource_info *info)
@@ -62,8 +60,7 @@ static bool has_names(const cJSON *rule)
 static int count_bindings(const cJSON *rules, const struct own_role *role)
 {
     int count = 0;
-    const cJSON *rule = NULL;
-    cJSON_ArrayForEach (rule, rules)
+    JSON_EACH (rule, rules)
         count += json_has_str(json_get(rule, "apiGroups"), role->group) &&
                  json_has_str(json_get(rule, "resources"), role->resource) &&
                  json_has_str(json_get(rule, "verbs"), "patch") && has_names(rule) == role->is_by_name;
@@ -78,8 +75,7 @@ static bool covers(const cJSON *rule, const char *field, const char *value)
 static int count_grants(const cJSON *rules, const struct own_kind *kind, const char *verb, const char *name)
 {
     int count = 0;
-    const cJSON *rule = NULL;
-    cJSON_ArrayForEach (rule, rules)
+    JSON_EACH (rule, rules)
         count += covers(rule, "apiGroups", kind->group) && covers(rule, "resources", kind->plural) &&
                  covers(rule, "verbs", verb) &&
                  (!has_names(rule) || json_has_str(json_get(rule, "resourceNames"), name));

@@ -3,16 +3,15 @@
 
 bool routes_is_kind(const char *kind)
 {
-    return str_equal(kind, "Ingress") || str_equal(kind, "Gateway") || str_equal(kind, "VirtualService") ||
-           strstr(kind, "Route");
+    return IS_ONE_OF(kind, "Ingress", "Gateway", "VirtualService") || strstr(kind, "Route");
 }
 
 /* Each kind has its backends in another place, so any string of the spec counts. */
 bool routes_lead_to(const cJSON *route, const cJSON *services)
 {
-    const cJSON *spec = json_get(route, "spec"), *service = NULL;
+    const cJSON *spec = json_get(route, "spec");
     CLEANUP_FREE char *text = spec ? json_print(spec) : xstrdup("");
-    cJSON_ArrayForEach (service, services) {
+    JSON_EACH (service, services) {
         CLEANUP_FREE char *quoted = xasprintf("\"%s\"", service->valuestring);
         if (strstr(text, quoted))
             return true;
@@ -29,8 +28,8 @@ cJSON *routes_find_unrouted(const struct object_set *chart)
             !str_equal(kube_resource_info(object->ref.resource)->kind, "Service"))
             continue;
         CLEANUP_JSON cJSON *tree = release_object_tree(object);
-        const char *type = json_path_str(tree, "spec", "type", NULL);
-        if (str_equal(type, "LoadBalancer") || str_equal(type, "NodePort"))
+        const char *type = json_str(tree, "spec", "type");
+        if (IS_ONE_OF(type, "LoadBalancer", "NodePort"))
             return json_new_array();
         json_append_str(services, object->name);
     }

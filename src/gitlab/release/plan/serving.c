@@ -18,11 +18,11 @@ char *serving_describe(const struct component *components, size_t count, bool *r
 {
     CLEANUP_BUF struct buf incidents = BUF_INIT(MESSAGE_MAX);
     CLEANUP_BUF struct buf others = BUF_INIT(MESSAGE_MAX);
-    for (size_t i = 0; i < count; i++) {
-        const struct component_outage *outage = &components[i].outage;
+    EACH (component, components, count) {
+        const struct component_outage *outage = &component->outage;
         if (!outage->down_us)
             continue;
-        CLEANUP_FREE char *sentence = component_describe(&components[i]);
+        CLEANUP_FREE char *sentence = component_describe(component);
         char since[TIME_TEXT_SIZE];
         format_since(outage, since);
         buf_addf(outage->incident ? &incidents : &others, " %s It has been short since %s.", sentence, since);
@@ -72,13 +72,13 @@ static cJSON *convert_outage_of_0_13(const struct component *component, const cJ
 static cJSON *find_outage(const struct component *component, const cJSON *core)
 {
     const cJSON *serving = kube_object_condition(core, SERVING);
-    const cJSON *entries = json_path(core, "status", "outages", NULL), *entry = NULL;
+    const cJSON *entries = json_get(core, "status", "outages");
     /* After a rollback, an older controller ends an outage and leaves its entry. */
     if (!str_equal(json_str(serving, "status"), "False"))
         return NULL;
     if (!entries)
         return convert_outage_of_0_13(component, serving);
-    cJSON_ArrayForEach (entry, entries)
+    JSON_EACH (entry, entries)
         if (str_equal(json_str(entry, "kind"), component->kind) &&
             str_equal(json_str(entry, "name"), component->title))
             return json_copy(entry);

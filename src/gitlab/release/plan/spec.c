@@ -41,7 +41,7 @@ static char *digest_of(const cJSON *core)
 
 int64_t spec_generation(const cJSON *core)
 {
-    const cJSON *change = json_path(core, "status", "specChange", NULL);
+    const cJSON *change = json_get(core, "status", "specChange");
     int64_t generation = kube_object_generation(core);
     int64_t recorded = json_int64_or(change, "generation", generation);
     if (recorded >= generation)

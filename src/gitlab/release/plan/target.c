@@ -37,7 +37,7 @@ bool target_has_further_hop(const struct target *target)
 
 bool target_skips_batched_check(const cJSON *core)
 {
-    return json_bool_or(json_path(core, "spec", "upgrade", NULL), "skipBatchedMigrationCheck", false);
+    return json_bool_or(json_get(core, "spec", "upgrade"), "skipBatchedMigrationCheck", false);
 }
 
 /* Takes message over. The first refusal is the one reported. */
@@ -95,7 +95,7 @@ static bool keeps_goal(const struct target *target, const cJSON *core)
     if (!is_above(&target->goal, &target->running) || is_above(&target->goal, &target->available))
         return false;
     return *target->running.text ||
-           json_int64_or(json_path(core, "status", "hooks", NULL), "generation", 0) == spec_generation(core);
+           json_int64_or(json_get(core, "status", "hooks"), "generation", 0) == spec_generation(core);
 }
 
 /* Without a version to select, the spec or the listing can still show that the hop is no longer wanted. */
@@ -111,7 +111,7 @@ static bool excludes_hop(const struct target *target, const cJSON *spec, const s
 static void follow_unattended(struct target *target, const cJSON *core, const struct chart_listing *listing)
 {
     CLEANUP_ERROR struct error *err = NULL;
-    const cJSON *spec = json_path(core, "spec", "version", NULL);
+    const cJSON *spec = json_get(core, "spec", "version");
     if (chart_versions_select(listing->versions, spec, &target->available, &err) == 0) {
         if (!keeps_goal(target, core))
             target->goal = target->available;
@@ -129,7 +129,7 @@ static void follow_unattended(struct target *target, const cJSON *core, const st
 
 static bool needs_confirmation(const struct target *target, const cJSON *core)
 {
-    return str_equal(json_path_str(core, "status", "uncheckedVersion", NULL), target->running.text) &&
+    return str_equal(json_str(core, "status", "uncheckedVersion"), target->running.text) &&
            !str_equal(kube_object_annotation(core, RELEASE_CONFIRM_ANNOTATION), target->running.text) &&
            !target_skips_batched_check(core);
 }
@@ -184,7 +184,7 @@ static void choose_install(struct target *target, const cJSON *status)
 struct target target_decide(const cJSON *core, const cJSON *config_map, const char *read_problem,
                             const struct chart_listing *listing)
 {
-    const cJSON *status = json_get(core, "status"), *spec = json_path(core, "spec", "version", NULL);
+    const cJSON *status = json_get(core, "status"), *spec = json_get(core, "spec", "version");
     const char *type = json_str(spec, "type");
     struct semver begun = version_at(json_get(status, "upgrade"), "version");
     struct target target = {.running = version_at(status, "version"),

@@ -49,8 +49,7 @@ cJSON *unstable_snapshot(const struct chart_render *render, const cJSON *const *
         first = objects_of(earlier[i], render);
     cJSON *objects = cJSON_IsObject(first) ? json_copy(first) : json_new_object();
     json_add_item(snapshot, "objects", objects);
-    for (size_t i = 0; i < render->count; i++) {
-        const struct chart_object *object = &render->objects[i];
+    EACH (object, render->objects, render->count) {
         if (object->stability == CHART_STABLE)
             continue;
         CLEANUP_FREE char *id = id_of(render, object);
@@ -75,8 +74,7 @@ cJSON *unstable_replaced_keys(const struct chart_render *render, const struct ch
 {
     CLEANUP_FREE char *id = id_of(render, secret);
     cJSON *keys = json_new_array();
-    const cJSON *present = NULL;
-    cJSON_ArrayForEach (present, json_get(live, "data")) {
+    JSON_EACH (present, json_get(live, "data")) {
         if (!present->string ||
             (secret->generated_keys && !json_has_str(secret->generated_keys, present->string)))
             continue;
@@ -100,7 +98,7 @@ struct chart_render *unstable_restore(const struct chart_render *render, const c
     for (size_t i = 0; i < render->count; i++) {
         const struct chart_object *object = &render->objects[i];
         CLEANUP_FREE char *id = object->stability == CHART_STABLE ? NULL : id_of(render, object);
-        const cJSON *manifest = json_get(json_get(snapshot, "objects"), id);
+        const cJSON *manifest = json_get(snapshot, "objects", id);
         copy->objects[i] = (struct chart_object){
             .api_version = xstrdup(object->api_version),
             .kind = xstrdup(object->kind),

@@ -16,9 +16,8 @@ static bool is_mounted(const struct object_set *plan, const struct release_objec
         if (!workload_is_kind(object->ref.resource) || !str_equal(object->namespace, claim->namespace))
             continue;
         CLEANUP_JSON cJSON *tree = release_object_tree(object);
-        const cJSON *volume = NULL;
-        cJSON_ArrayForEach (volume, json_path(tree, "spec", "template", "spec", "volumes", NULL))
-            if (str_equal(json_path_str(volume, "persistentVolumeClaim", "claimName", NULL), claim->name) &&
+        JSON_EACH (volume, json_get(tree, "spec", "template", "spec", "volumes"))
+            if (str_equal(json_str(volume, "persistentVolumeClaim", "claimName"), claim->name) &&
                 !workload_is_scaled_to_zero(tree))
                 return true;
     }
@@ -46,8 +45,7 @@ void volume_survey_add(struct volume_survey *survey, const struct object_set *pl
 
 bool volumes_need_lowering(const cJSON *desired_set, const cJSON *live_set, const cJSON *claims)
 {
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, claims) {
+    JSON_EACH (claim, claims) {
         const cJSON *desired = volume_template_of(desired_set, claim),
                     *live = volume_template_of(live_set, claim);
         enum growth growth = growth_of(claim, 0);
@@ -63,8 +61,8 @@ bool volumes_need_lowering(const cJSON *desired_set, const cJSON *live_set, cons
 /* Whoever expands a PVC directly becomes the manager of its request. */
 static bool owns_request(const cJSON *live)
 {
-    return json_path(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec", "f:resources",
-                     "f:requests", "f:storage", NULL) != NULL;
+    return json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec", "f:resources",
+                    "f:requests", "f:storage") != NULL;
 }
 
 static bool is_lowered(const cJSON *tree, const cJSON *live)
@@ -91,7 +89,7 @@ static bool returns_to_earlier(const cJSON *wanted, const cJSON *live, const cJS
 
 static void keep_live_request(cJSON *wanted, const cJSON *live)
 {
-    json_set_item(json_path(wanted, "spec", "resources", "requests", NULL), "storage",
+    json_set_item(json_get(wanted, "spec", "resources", "requests"), "storage",
                   json_copy(volume_request(live)));
 }
 
@@ -130,7 +128,7 @@ struct object_set *volumes_keep_request(const struct release_object *claim, cons
     bool skips_lowering = (is_expanded && returns_to_earlier(tree, live, live, ret_warning)) ||
                           (is_lowered(tree, live) && above_capacity == 0);
     if ((skips_raise || is_lowered(tree, live)) && !owns_request(live))
-        json_remove(json_path(tree, "spec", "resources", "requests", NULL), "storage");
+        json_remove(json_get(tree, "spec", "resources", "requests"), "storage");
     else if (skips_raise || skips_lowering)
         keep_live_request(tree, live);
     note_earlier_sizes(tree, live);
@@ -143,10 +141,9 @@ struct object_set *volumes_keep_templates(const struct release_object *statefuls
     if (!kube_object_annotation(live, SIZES_EARLIER_ANNOTATION))
         return NULL;
     CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
-    cJSON *template = NULL;
-    cJSON_ArrayForEach (template, json_path(tree, "spec", "volumeClaimTemplates", NULL)) {
-        const cJSON *larger = kube_object_find(json_path(live, "spec", "volumeClaimTemplates", NULL),
-                                               kube_object_name(template));
+    JSON_EACH_MUTABLE (template, json_get(tree, "spec", "volumeClaimTemplates")) {
+        const cJSON *larger =
+            kube_object_find(json_get(live, "spec", "volumeClaimTemplates"), kube_object_name(template));
         if (returns_to_earlier(template, larger, live, ret_warning))
             keep_live_request(template, larger);
     }

@@ -63,8 +63,7 @@ void body_restore_identity(cJSON *labels, const struct cached_pod *pod)
 void body_add_gate(cJSON *spec, const char *type)
 {
     cJSON *gates = json_get(spec, "readinessGates");
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, gates) {
+    JSON_EACH (item, gates) {
         if (str_equal(json_str(item, "conditionType"), type))
             return;
     }
@@ -81,16 +80,15 @@ static void add_claim_volumes(cJSON *spec, const struct cached_set *set, int ord
     if (set->claim_template_count == 0)
         return;
     cJSON *volumes = json_new_array();
-    for (size_t i = 0; i < set->claim_template_count; i++) {
-        CLEANUP_FREE char *claim = body_claim_name(set, &set->claim_templates[i], ordinal);
+    EACH (claim_template, set->claim_templates, set->claim_template_count) {
+        CLEANUP_FREE char *claim = body_claim_name(set, claim_template, ordinal);
         json_append_item(volumes, json_make("{name: %s, persistentVolumeClaim: {claimName: %s}}",
-                                            set->claim_templates[i].name, claim));
+                                            claim_template->name, claim));
     }
-    const cJSON *own = NULL;
-    cJSON_ArrayForEach (own, json_get(spec, "volumes")) {
+    JSON_EACH (own, json_get(spec, "volumes")) {
         bool replaced = false;
-        for (size_t i = 0; i < set->claim_template_count; i++)
-            replaced = replaced || str_equal(json_str(own, "name"), set->claim_templates[i].name);
+        EACH (claim_template, set->claim_templates, set->claim_template_count)
+            replaced = replaced || str_equal(json_str(own, "name"), claim_template->name);
         if (!replaced)
             json_append_item(volumes, json_copy(own));
     }
@@ -122,8 +120,7 @@ static bool is_set_per_pod(const char *key)
  * typos. */
 static void add_metadata(cJSON *metadata, const cJSON *of_template)
 {
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, of_template)
+    JSON_EACH (member, of_template)
         if (member->string && !is_set_per_pod(member->string))
             json_set_item(metadata, member->string, json_copy(member));
 }
@@ -167,8 +164,7 @@ cJSON *body_pod(const struct cached_set *set, const char *template_text, const c
 
 void body_drop_owner_block(cJSON *pod)
 {
-    cJSON *owner = NULL;
-    cJSON_ArrayForEach (owner, json_path(pod, "metadata", "ownerReferences", NULL))
+    JSON_EACH_MUTABLE (owner, json_get(pod, "metadata", "ownerReferences"))
         json_remove(owner, "blockOwnerDeletion");
 }
 
@@ -178,20 +174,19 @@ cJSON *body_claim(const struct cached_set *set, const struct claim_template *tem
     CLEANUP_FREE char *name = body_claim_name(set, template, ordinal);
     cJSON *claim = kube_manifest(KUBE_CLAIM, set->namespace, name);
     cJSON *metadata = json_get(claim, "metadata");
-    const cJSON *annotations = json_path(tree, "metadata", "annotations", NULL);
+    const cJSON *annotations = json_get(tree, "metadata", "annotations");
     if (cJSON_IsObject(annotations))
         json_add_item(metadata, "annotations", json_copy(annotations));
     claim_protection_add(claim);
-    const cJSON *labels = json_path(tree, "metadata", "labels", NULL);
+    const cJSON *labels = json_get(tree, "metadata", "labels");
     cJSON *all = cJSON_IsObject(labels) ? json_copy(labels) : json_new_object();
     json_add_item(metadata, "labels", all);
     CLEANUP_JSON cJSON *match = body_parse(set->match_labels);
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, match)
+    JSON_EACH (label, match)
         json_set_item(all, label->string, json_copy(label));
     static const char *const lists[] = {"finalizers", "ownerReferences"};
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *list = json_path(tree, "metadata", lists[i], NULL);
+        const cJSON *list = json_get(tree, "metadata", lists[i]);
         if (cJSON_IsArray(list))
             json_add_item(metadata, lists[i], json_copy(list));
     }
@@ -269,11 +264,9 @@ cJSON *body_update(const struct template_diff *diff, const char *revision, const
     cJSON *metadata = json_get(body, "metadata");
     json_set_str(json_get(metadata, "labels"), NEOSET_REVISION_LABEL, revision);
     add_state(metadata, state);
-    for (size_t i = 0; i < diff->image_count; i++) {
-        const struct image_difference *image = &diff->images[i];
+    EACH (image, diff->images, diff->image_count)
         json_add_str(add_container(body, image->role != ROLE_CONTAINER, image->container), "image",
                      image->to);
-    }
     return body;
 }
 
@@ -289,8 +282,7 @@ cJSON *body_announcement(const struct in_place_state *state)
 cJSON *body_resize(const struct cached_pod *pod, const struct container_resize *resizes, size_t count)
 {
     cJSON *body = json_make("{metadata: {generation: %jd}}", pod->generation); /* for the resolver */
-    for (size_t i = 0; i < count; i++) {
-        const struct container_resize *resize = &resizes[i];
+    EACH (resize, resizes, count) {
         const struct cached_container *live = cached_pod_container(pod, resize->container);
         if (!resources_equal(&resize->from, &resize->to))
             json_add_item(add_container(body, !live || live->sidecar, resize->container), "resources",

@@ -30,8 +30,7 @@ static cJSON *images_of(const cJSON *template)
     static const char *const lists[] = {"initContainers", "containers"};
     cJSON *images = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(template, "spec", lists[i], NULL)) {
+        JSON_EACH (container, json_get(template, "spec", lists[i])) {
             const char *name = json_str(container, "name");
             CLEANUP_FREE char *image = redact_image(json_str(container, "image"));
             if (!name || !image)
@@ -93,14 +92,13 @@ cJSON *edit_settings(const cJSON *spec)
         copy_member(settings, spec, keys[i]);
     copy_hooks(settings, spec);
     cJSON *claims = NULL;
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, json_get(spec, "volumeClaimTemplates")) {
+    JSON_EACH (template, json_get(spec, "volumeClaimTemplates")) {
         cJSON *claim = json_new_object();
         copy_member(json_add_object(claim, "metadata"), json_get(template, "metadata"), "name");
         cJSON *claim_spec = json_add_object(claim, "spec");
         copy_member(claim_spec, json_get(template, "spec"), "storageClassName");
         copy_member(json_add_object(json_add_object(claim_spec, "resources"), "requests"),
-                    json_path(template, "spec", "resources", "requests", NULL), "storage");
+                    json_get(template, "spec", "resources", "requests"), "storage");
         claims = claims ? claims : json_add_array(settings, "volumeClaimTemplates");
         json_append_item(claims, claim);
     }
@@ -111,9 +109,8 @@ cJSON *edit_settings(const cJSON *spec)
 static char *sizes_text(const cJSON *settings)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    const cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, json_get(settings, "volumeClaimTemplates")) {
-        const cJSON *size = json_path(claim, "spec", "resources", "requests", "storage", NULL);
+    JSON_EACH (claim, json_get(settings, "volumeClaimTemplates")) {
+        const cJSON *size = json_get(claim, "spec", "resources", "requests", "storage");
         if (!size || !kube_object_name(claim))
             continue;
         CLEANUP_FREE char *value = cJSON_IsString(size) ? xstrdup(size->valuestring) : json_print(size);
@@ -139,10 +136,9 @@ static char *take_scale(cJSON *part, cJSON *rest)
 static char *take_sizes(cJSON *part, cJSON *rest)
 {
     copy_member(part, rest, "volumeClaimTemplates");
-    cJSON *template = NULL;
-    cJSON_ArrayForEach (template, json_get(part, "volumeClaimTemplates"))
+    JSON_EACH_MUTABLE (template, json_get(part, "volumeClaimTemplates"))
         json_remove(json_get(template, "spec"), "storageClassName");
-    cJSON_ArrayForEach (template, json_get(rest, "volumeClaimTemplates"))
+    JSON_EACH_MUTABLE (template, json_get(rest, "volumeClaimTemplates"))
         json_remove(json_get(template, "spec"), "resources");
     return sizes_text(part);
 }
@@ -159,7 +155,7 @@ static char *take_partition(cJSON *part, cJSON *rest)
     cJSON *strategy = json_add_object(part, "updateStrategy");
     cJSON *rolling = json_add_object(strategy, "rollingUpdate");
     move_member(strategy, json_get(rest, "updateStrategy"), "partition");
-    move_member(rolling, json_path(rest, "updateStrategy", "rollingUpdate", NULL), "partition");
+    move_member(rolling, json_get(rest, "updateStrategy", "rollingUpdate"), "partition");
     return xasprintf("%lld",
                      (long long)json_int64_or(rolling, "partition", json_int64_or(strategy, "partition", 0)));
 }
@@ -169,9 +165,8 @@ static char *take_partition(cJSON *part, cJSON *rest)
  * default, 1. */
 static bool was_scaled_without_manager(const struct change *change, const char *from, const char *to)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, change->managers)
-        if (json_path(entry, "fieldsV1", "f:spec", "f:replicas", NULL))
+    JSON_EACH (entry, change->managers)
+        if (json_get(entry, "fieldsV1", "f:spec", "f:replicas"))
             return false;
     long long before = strtoll(from, NULL, 10), after = strtoll(to, NULL, 10);
     bool may_have_been_removed = after == 1 && before != 0;
@@ -196,10 +191,9 @@ static void add_hook_images(cJSON *detail, const cJSON *before, const cJSON *aft
                     *new = json_path(after, "hooks", hook, "images", NULL);
         if (old_hook && !old)
             continue; /* releases up to 0.4 stored none */
-        const cJSON *image = NULL;
-        cJSON_ArrayForEach (image, new)
+        JSON_EACH (image, new)
             add_image_change(detail, hook, image->string, json_str(old, image->string), image->valuestring);
-        cJSON_ArrayForEach (image, old)
+        JSON_EACH (image, old)
             if (!json_get(new, image->string))
                 add_image_change(detail, hook, image->string, image->valuestring, NULL);
     }
@@ -208,8 +202,7 @@ static void add_hook_images(cJSON *detail, const cJSON *before, const cJSON *aft
 /* The recorded settings list each hook's images, but the spec has no such field. */
 static void remove_hook_images(cJSON *settings)
 {
-    cJSON *hook = NULL;
-    cJSON_ArrayForEach (hook, json_get(settings, "hooks"))
+    JSON_EACH_MUTABLE (hook, json_get(settings, "hooks"))
         json_remove(hook, "images");
 }
 
@@ -228,20 +221,20 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
     cJSON *details = json_new_object();
     CLEANUP_JSON cJSON *old_rest = json_copy(before);
     CLEANUP_JSON cJSON *new_rest = json_copy(after);
-    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+    EACH (part, parts, ARRAY_SIZE(parts)) {
         CLEANUP_JSON cJSON *old_part = json_new_object();
         CLEANUP_JSON cJSON *new_part = json_new_object();
-        CLEANUP_FREE char *from = parts[i].take(old_part, old_rest);
-        CLEANUP_FREE char *to = parts[i].take(new_part, new_rest);
+        CLEANUP_FREE char *from = part->take(old_part, old_rest);
+        CLEANUP_FREE char *to = part->take(new_part, new_rest);
         cJSON *detail = str_equal(from, to) ? NULL : change_describe(change, old_part, new_part);
         if (!detail)
             continue;
-        if (parts[i].take == take_scale && !json_get(detail, HISTORY_ACTOR) &&
+        if (part->take == take_scale && !json_get(detail, HISTORY_ACTOR) &&
             was_scaled_without_manager(change, from, to))
             json_add_str(detail, HISTORY_ACTOR, "scale subresource");
         json_add_str(detail, HISTORY_FROM, from);
         json_add_str(detail, HISTORY_TO, to);
-        json_add_item(details, parts[i].kind, detail);
+        json_add_item(details, part->kind, detail);
     }
     remove_hook_images(old_rest);
     remove_hook_images(new_rest);
@@ -255,8 +248,7 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
 
 static bool omits_resource(const cJSON *containers, const char *name, enum resource_key key)
 {
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, containers)
+    JSON_EACH (container, containers)
         if (str_equal(json_str(container, "name"), name))
             return !json_path(container, "resources", resource_side(key), resource_name(key), NULL);
     return false;
@@ -267,8 +259,7 @@ static bool omits_resource(const cJSON *containers, const char *name, enum resou
  * too. */
 static void spell_resources(cJSON *containers, const cJSON *written)
 {
-    cJSON *container = NULL;
-    cJSON_ArrayForEach (container, containers) {
+    JSON_EACH_MUTABLE (container, containers) {
         cJSON *field = json_get(container, "resources");
         struct resources values = resources_read(field);
         for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
@@ -285,10 +276,9 @@ static void spell_resources(cJSON *containers, const cJSON *written)
 static cJSON *comparable_spec(const cJSON *template, const cJSON *written)
 {
     cJSON *normalised = defaults_normalise_template(template);
-    spell_resources(json_path(normalised, "spec", "containers", NULL),
-                    json_path(written, "spec", "containers", NULL));
-    spell_resources(json_path(normalised, "spec", "initContainers", NULL),
-                    json_path(written, "spec", "initContainers", NULL));
+    spell_resources(json_get(normalised, "spec", "containers"), json_get(written, "spec", "containers"));
+    spell_resources(json_get(normalised, "spec", "initContainers"),
+                    json_get(written, "spec", "initContainers"));
     return json_make("{template: %p}", normalised);
 }
 

@@ -44,7 +44,7 @@ static void set_resources(cJSON *container, const char *cpu, const char *memory)
 static void copy_resources(cJSON *container, const cJSON *original)
 {
     for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
-        const cJSON *from = json_path(original, "resources", sides[i], NULL);
+        const cJSON *from = json_get(original, "resources", sides[i]);
         cJSON *side = json_add_object(json_ensure_object(container, "resources"), sides[i]);
         helper_copy_field(side, from, "cpu");
         helper_copy_field(side, from, "memory");
@@ -59,9 +59,9 @@ static void add_idle_probe(cJSON *container, const cJSON *workload, const cJSON 
 {
     enum { YEAR_S = 365 * 24 * 3600 };
     static const char *const handlers[] = {"exec", "httpGet", "tcpSocket", "grpc"};
-    const cJSON *probe = json_get(original, key), *other = NULL;
+    const cJSON *probe = json_get(original, key);
     /* The original may be an init container, which has no probes. */
-    cJSON_ArrayForEach (other, json_get(workload, "containers"))
+    JSON_EACH (other, json_get(workload, "containers"))
         probe = cJSON_IsObject(probe) ? probe : json_get(other, key);
     if (!cJSON_IsObject(probe) || cJSON_IsObject(json_get(container, key)))
         return;

@@ -57,9 +57,9 @@ static char *field_value(const struct source *source, const char *path)
         {"status.podIP", live ? cached_pod_ip(live) : NULL},
         {"status.hostIP", live ? cached_pod_host_ip(live) : NULL},
     };
-    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        if (str_starts_with(path, fields[i].prefix))
-            return xstrdup(fields[i].value ? fields[i].value : "");
+    EACH (field, fields, ARRAY_SIZE(fields))
+        if (str_starts_with(path, field->prefix))
+            return xstrdup(field->value ? field->value : "");
     return str_equal(path, "metadata.name") ? xstrdup(json_str(metadata, "name")) : NULL;
 }
 
@@ -100,8 +100,8 @@ static char *escape_dollars(const char *text)
 static cJSON *inherit_variable(const struct source *source, const cJSON *original)
 {
     cJSON *variable = json_copy(original);
-    const char *path = json_path_str(variable, "valueFrom", "fieldRef", "fieldPath", NULL);
-    cJSON *reference = json_path(variable, "valueFrom", "resourceFieldRef", NULL);
+    const char *path = json_str(variable, "valueFrom", "fieldRef", "fieldPath");
+    cJSON *reference = json_get(variable, "valueFrom", "resourceFieldRef");
     CLEANUP_FREE char *value = path ? field_value(source, path) : resource_value(source, reference);
     if (value) {
         CLEANUP_FREE char *escaped = escape_dollars(value);
@@ -117,16 +117,16 @@ static cJSON *inherit_variable(const struct source *source, const cJSON *origina
  * inherited ones. One with the name of an inherited variable takes its place. */
 static void inherit_variables(cJSON *hook, const struct source *source)
 {
-    const cJSON *own = json_get(hook, "env"), *variable = NULL;
+    const cJSON *own = json_get(hook, "env");
     cJSON *env = json_new_array();
-    cJSON_ArrayForEach (variable, json_get(source->container, "env")) {
+    JSON_EACH (variable, json_get(source->container, "env")) {
         const cJSON *replacement = object_find_item(own, "name", json_str(variable, "name"));
         if (replacement)
             json_append_item(env, json_copy(replacement));
-        else if (!json_path(variable, "valueFrom", "fileKeyRef", NULL)) /* an init container writes it */
+        else if (!json_get(variable, "valueFrom", "fileKeyRef")) /* an init container writes it */
             json_append_item(env, inherit_variable(source, variable));
     }
-    cJSON_ArrayForEach (variable, own)
+    JSON_EACH (variable, own)
         if (!object_find_item(env, "name", json_str(variable, "name")))
             json_append_item(env, json_copy(variable));
     json_set_item(hook, "env", env);
@@ -142,7 +142,7 @@ static bool is_inherited(const cJSON *mount, const cJSON *volume)
         return true;
     /* A volume without a source is an emptyDir. */
     bool is_empty = json_get(volume, "emptyDir") || cJSON_GetArraySize(volume) == 1;
-    const char *medium = json_path_str(volume, "emptyDir", "medium", NULL);
+    const char *medium = json_str(volume, "emptyDir", "medium");
     const char *path = json_str(mount, "subPath"), *expression = json_str(mount, "subPathExpr");
     if (!is_empty || (medium && str_starts_with(medium, "HugePages")))
         return false;
@@ -157,9 +157,8 @@ static bool is_inherited(const cJSON *mount, const cJSON *volume)
 static cJSON *inherit_volume(const cJSON *original, const char *container)
 {
     cJSON *volume = json_copy(original);
-    const cJSON *projection = NULL, *item = NULL;
-    cJSON_ArrayForEach (projection, json_path(volume, "projected", "sources", NULL))
-        cJSON_ArrayForEach (item, json_path(projection, "downwardAPI", "items", NULL))
+    JSON_EACH (projection, json_get(volume, "projected", "sources"))
+        JSON_EACH (item, json_get(projection, "downwardAPI", "items"))
             if (cJSON_IsObject(json_get(item, "resourceFieldRef")))
                 json_set_str(json_get(item, "resourceFieldRef"), "containerName", container);
     return volume;
@@ -168,10 +167,9 @@ static cJSON *inherit_volume(const cJSON *original, const char *container)
 static void inherit_mounts(cJSON *spec, cJSON *hook, const struct source *source)
 {
     cJSON *volumes = json_add_array(spec, "volumes"), *mounts = json_add_array(hook, "volumeMounts");
-    const cJSON *mount = NULL;
-    cJSON_ArrayForEach (mount, json_get(source->container, "volumeMounts")) {
+    JSON_EACH (mount, json_get(source->container, "volumeMounts")) {
         const char *name = json_str(mount, "name");
-        const cJSON *volume = object_find_item(json_path(source->pod, "spec", "volumes", NULL), "name", name);
+        const cJSON *volume = object_find_item(json_get(source->pod, "spec", "volumes"), "name", name);
         if (!is_inherited(mount, volume))
             continue;
         json_append_item(mounts, json_copy(mount));
@@ -195,7 +193,7 @@ static void inherit_fields(cJSON *spec, cJSON *hook, const struct source *source
         helper_copy_field(spec, original, of_pod[i]);
     helper_copy_credentials(spec, original);
     helper_copy_placement(spec, original);
-    if (json_path(original, "affinity", "nodeAffinity", NULL))
+    if (json_get(original, "affinity", "nodeAffinity"))
         helper_copy_field(json_add_object(spec, "affinity"), json_get(original, "affinity"), "nodeAffinity");
     json_add_int64(spec, "terminationGracePeriodSeconds", GRACE_SECONDS);
 }

@@ -18,8 +18,7 @@ struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON
     struct prefetch_image *images = NULL;
     *ret_count = 0;
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_get(new_spec, lists[i])) {
+        JSON_EACH (container, json_get(new_spec, lists[i])) {
             struct prefetch_image image = {json_str(container, "name"), json_str(container, "image"),
                                            object_read_pull_policy(container)};
             if (!image.container || !image.image)
@@ -38,12 +37,12 @@ struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON
 
 bool prefetch_may_share_node(const cJSON *hook, const cJSON *workload)
 {
-    const cJSON *spec = json_get(hook, "spec"), *label = NULL;
-    cJSON_ArrayForEach (label, json_get(spec, "nodeSelector"))
+    const cJSON *spec = json_get(hook, "spec");
+    JSON_EACH (label, json_get(spec, "nodeSelector"))
         if (!label->string || !str_equal(label->valuestring, json_path_str(workload, "spec", "nodeSelector",
                                                                            label->string, NULL)))
             return false;
-    return !json_str(spec, "nodeName") && !json_path(spec, "affinity", "nodeAffinity", NULL);
+    return !json_str(spec, "nodeName") && !json_get(spec, "affinity", "nodeAffinity");
 }
 
 /* Meets the "restricted" Pod Security Standard. */
@@ -55,8 +54,7 @@ static void make_minimal(cJSON *spec, const struct cached_pod *workload)
                   json_make("{runAsNonRoot: true, runAsUser: %d, runAsGroup: %d, "
                             "seccompProfile: {type: RuntimeDefault}}",
                             NOBODY, NOBODY));
-    cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_get(spec, "containers")) {
+    JSON_EACH_MUTABLE (container, json_get(spec, "containers")) {
         json_add_item(container, "securityContext",
                       json_make("{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, "
                                 "capabilities: {drop: [ALL]}}"));
@@ -72,8 +70,7 @@ static void imitate_template(cJSON *spec, const cJSON *template_spec, enum prefe
     helper_copy_placement(spec, template_spec);
     if (form == PREFETCH_FULL)
         helper_copy_field(spec, template_spec, "resources");
-    cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_get(spec, "containers")) {
+    JSON_EACH_MUTABLE (container, json_get(spec, "containers")) {
         const char *name = json_str(container, "name");
         helper_copy_field(container, helper_find_container(template_spec, "name", name), "securityContext");
         helper_set_form(container, template_spec, name, form == PREFETCH_FULL ? HELPER_FULL : HELPER_SMALL);
@@ -85,8 +82,7 @@ static void imitate_template(cJSON *spec, const cJSON *template_spec, enum prefe
 static void imitate_labels(cJSON *labels, const struct cached_set *set, const cJSON *template)
 {
     CLEANUP_JSON cJSON *selector = body_parse(set->selector);
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, json_path(template, "metadata", "labels", NULL)) {
+    JSON_EACH (label, json_get(template, "metadata", "labels")) {
         if (!label->string || object_find_item(json_get(selector, "matchExpressions"), "key", label->string))
             continue;
         bool selects = json_path(selector, "matchLabels", label->string, NULL) != NULL;
@@ -119,8 +115,8 @@ cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const c
     helper_copy_credentials(spec, template_spec);
     helper_copy_field(spec, template_spec, "hostNetwork"); /* the node may have no pod network */
     cJSON *containers = json_add_array(spec, "containers");
-    for (size_t i = 0; i < count; i++)
-        add_container(containers, &images[i]);
+    EACH (image, images, count)
+        add_container(containers, image);
     if (form == PREFETCH_MINIMAL) {
         make_minimal(spec, workload);
     } else {

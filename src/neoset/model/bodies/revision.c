@@ -37,8 +37,7 @@ void revision_name_release(cJSON *object, const struct cached_set *set,
         if (str_equal(revisions[i]->release, set->release))
             return;
     if (set->group && set->release)
-        json_set_str(json_path(object, "metadata", "annotations", NULL), NEOSET_RELEASE_ANNOTATION,
-                     set->release);
+        json_set_str(json_get(object, "metadata", "annotations"), NEOSET_RELEASE_ANNOTATION, set->release);
 }
 
 cJSON *revision_object_of(const struct cached_set *set, const char *template_text, const char *name,
@@ -48,7 +47,7 @@ cJSON *revision_object_of(const struct cached_set *set, const char *template_tex
     cJSON *metadata = json_get(object, "metadata");
     CLEANUP_JSON cJSON *template = NULL;
     ENSURE(json_parse(template_text, strlen(template_text), &template, NULL) == 0);
-    const cJSON *labels = json_path(template, "metadata", "labels", NULL);
+    const cJSON *labels = json_get(template, "metadata", "labels");
     json_add_item(metadata, "labels", cJSON_IsObject(labels) ? json_copy(labels) : json_new_object());
     json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
     /* The data has the form of a StatefulSet's revision: a patch that replaces the whole pod template. */

@@ -61,11 +61,11 @@ struct set_group *cache_need_group(struct neoset_cache *cache, const char *names
 static void group_free(struct neoset_cache *cache, struct set_group *group)
 {
     cache->dropped(cache->context, group);
-    for (size_t i = 0; i < group->pod_count; i++)
-        cached_pod_free(group->pods[i].cached);
+    EACH (pod, group->pods, group->pod_count)
+        cached_pod_free(pod->cached);
     free(group->pods);
-    for (size_t i = 0; i < group->helper_count; i++)
-        cached_pod_free(group->helpers[i].cached);
+    EACH (helper, group->helpers, group->helper_count)
+        cached_pod_free(helper->cached);
     free(group->helpers);
     cached_set_free(group->set);
     observations_free(group->observed);
@@ -169,10 +169,10 @@ static void replace_set(struct neoset_cache *cache, struct set_group *group, str
         return;
     observations_free(group->observed);
     group->observed = observations_make();
-    for (size_t i = 0; i < group->pod_count; i++)
-        neoset_observe_pod(group->observed, group->pods[i].cached, wall_us, boot_us);
-    for (size_t i = 0; i < group->helper_count; i++)
-        neoset_observe_prefetch(group->observed, group->helpers[i].cached, boot_us);
+    EACH (pod, group->pods, group->pod_count)
+        neoset_observe_pod(group->observed, pod->cached, wall_us, boot_us);
+    EACH (helper, group->helpers, group->helper_count)
+        neoset_observe_prefetch(group->observed, helper->cached, boot_us);
 }
 
 static void take_set(struct neoset_cache *cache, const cJSON *object, uint32_t mark, int64_t wall_us,

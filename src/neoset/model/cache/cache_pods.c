@@ -93,9 +93,9 @@ static struct set_group *group_of_helper(const struct neoset_cache *cache, const
 
 static struct pod_slot *helper_slot(const struct set_group *group, const char *name)
 {
-    for (size_t i = 0; i < group->helper_count; i++)
-        if (str_equal(group->helpers[i].cached->name, name))
-            return &group->helpers[i];
+    EACH_MUTABLE (helper, group->helpers, group->helper_count)
+        if (str_equal(helper->cached->name, name))
+            return helper;
     return NULL;
 }
 

@@ -53,8 +53,8 @@ static void user_done(struct user *user)
 
 static void slot_free(struct user_slot *slot)
 {
-    for (size_t i = 0; i < slot->count; i++)
-        user_done(&slot->items[i]);
+    EACH_MUTABLE (item, slot->items, slot->count)
+        user_done(item);
     free(slot->items);
     free(slot->key);
     free(slot);
@@ -124,11 +124,10 @@ static bool is_controlled_by(const cJSON *object, const char *kind)
  * NeoSets use the same PVC names. */
 void cache_note_mounts(struct neoset_cache *cache, const cJSON *pod, bool exists, uint32_t mark)
 {
-    const char *phase = json_path_str(pod, "status", "phase", NULL);
+    const char *phase = json_str(pod, "status", "phase");
     bool may_run = exists && !str_equal(phase, "Succeeded") && !str_equal(phase, "Failed");
-    const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, json_path(pod, "spec", "volumes", NULL)) {
-        const char *claim = json_path_str(volume, "persistentVolumeClaim", "claimName", NULL);
+    JSON_EACH (volume, json_get(pod, "spec", "volumes")) {
+        const char *claim = json_str(volume, "persistentVolumeClaim", "claimName");
         size_t length = 0;
         int ordinal = 0;
         if (claim && neoset_split_pod_name(claim, &length, &ordinal))

@@ -16,8 +16,8 @@ static void read_volume(struct cached_claim *cached, const cJSON *object)
     cached->class = intern_get(cached->pool, volume_class_of(object));
     CLEANUP_FREE char *attributes = volume_attributes_of(object);
     cached->attributes = intern_get(cached->pool, attributes);
-    cached->phase = intern_get(cached->pool, json_path_str(object, "status", "phase", NULL));
-    cached->capacity = intern_get(cached->pool, json_path_str(object, "status", "capacity", "storage", NULL));
+    cached->phase = intern_get(cached->pool, json_str(object, "status", "phase"));
+    cached->capacity = intern_get(cached->pool, json_str(object, "status", "capacity", "storage"));
     cached->resize_error = growth_said(object, NULL, 0);
     cached->growth = (uint8_t)growth_of(object, 0);
     cached->is_others_request = recover_is_others_request(object);

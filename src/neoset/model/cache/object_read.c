@@ -21,14 +21,9 @@ int object_read_int(const cJSON *object, const char *key, int minimum, int fallb
 
 const cJSON *object_find_item(const cJSON *array, const char *key, const char *value)
 {
-    const cJSON *item = NULL;
     if (!cJSON_IsArray(array))
         return NULL;
-    cJSON_ArrayForEach (item, array) {
-        if (str_equal(json_str(item, key), value))
-            return item;
-    }
-    return NULL;
+    return JSON_FIND(item, array, str_equal(json_str(item, key), value));
 }
 
 uint64_t text_hash64(const char *text)

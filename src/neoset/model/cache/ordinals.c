@@ -69,10 +69,9 @@ void ordinals_done(struct ordinals *list)
 
 void ordinals_read(struct ordinals *list, const cJSON *array)
 {
-    const cJSON *item = NULL;
     if (!cJSON_IsArray(array))
         return;
-    cJSON_ArrayForEach (item, array) {
+    JSON_EACH (item, array) {
         int64_t number = -1;
         if (json_node_int64(item, &number) && number >= 0 && number <= INT32_MAX)
             ordinals_add(list, (int)number);
@@ -90,17 +89,17 @@ void ordinals_write(cJSON *array, const struct ordinals *list, const struct ordi
 
 const char *own_revision_of(const struct own_revisions *own, int ordinal)
 {
-    for (size_t i = 0; i < own->count; i++)
-        if (ordinals_has(&own->items[i].ordinals, ordinal))
-            return own->items[i].name;
+    EACH (item, own->items, own->count)
+        if (ordinals_has(&item->ordinals, ordinal))
+            return item->name;
     return NULL;
 }
 
 static struct ordinals *find_own(const struct own_revisions *own, const char *name)
 {
-    for (size_t i = 0; i < own->count; i++)
-        if (str_equal(own->items[i].name, name))
-            return &own->items[i].ordinals;
+    EACH_MUTABLE (item, own->items, own->count)
+        if (str_equal(item->name, name))
+            return &item->ordinals;
     return NULL;
 }
 
@@ -113,9 +112,9 @@ static struct ordinals *need_own(struct own_revisions *own, const char *name)
 
 void own_revision_set(struct own_revisions *own, int ordinal, const char *name)
 {
-    for (size_t i = 0; i < own->count; i++)
-        if (!str_equal(own->items[i].name, name))
-            ordinals_remove(&own->items[i].ordinals, ordinal);
+    EACH_MUTABLE (item, own->items, own->count)
+        if (!str_equal(item->name, name))
+            ordinals_remove(&item->ordinals, ordinal);
     if (name)
         ordinals_add(need_own(own, name), ordinal);
 }
@@ -128,8 +127,7 @@ bool own_revisions_name(const struct own_revisions *own, const char *name)
 
 void own_revisions_read(struct own_revisions *own, const cJSON *array)
 {
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, array)
+    JSON_EACH (item, array)
         if (json_str(item, "revision"))
             ordinals_read(need_own(own, json_str(item, "revision")), json_get(item, "ordinals"));
 }
@@ -151,24 +149,24 @@ void own_revisions_write(cJSON *status, const char *key, const struct own_revisi
 void own_revisions_copy(struct own_revisions *to, const struct own_revisions *from)
 {
     *to = (struct own_revisions){0};
-    for (size_t i = 0; i < from->count; i++)
-        ordinals_copy(need_own(to, from->items[i].name), &from->items[i].ordinals);
+    EACH (item, from->items, from->count)
+        ordinals_copy(need_own(to, item->name), &item->ordinals);
 }
 
 bool own_revisions_within(const struct own_revisions *a, const struct own_revisions *b)
 {
-    for (size_t i = 0; i < a->count; i++)
-        for (size_t k = 0; k < a->items[i].ordinals.count; k++)
-            if (!str_equal(a->items[i].name, own_revision_of(b, a->items[i].ordinals.items[k])))
+    EACH (item, a->items, a->count)
+        for (size_t k = 0; k < item->ordinals.count; k++)
+            if (!str_equal(item->name, own_revision_of(b, item->ordinals.items[k])))
                 return false;
     return true;
 }
 
 void own_revisions_done(struct own_revisions *own)
 {
-    for (size_t i = 0; i < own->count; i++) {
-        free(own->items[i].name);
-        ordinals_done(&own->items[i].ordinals);
+    EACH_MUTABLE (item, own->items, own->count) {
+        free(item->name);
+        ordinals_done(&item->ordinals);
     }
     free(own->items);
 }

@@ -79,10 +79,9 @@ static void read_containers(struct cached_pod *pod, const cJSON *status)
     /* Until the kubelet has seen a patch, the status describes the previous images. */
     if (pod->deleting || (pod->observed_generation && pod->observed_generation < pod->generation))
         return;
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_get(status, "initContainerStatuses"))
+    JSON_EACH (container, json_get(status, "initContainerStatuses"))
         read_container(pod, container);
-    cJSON_ArrayForEach (container, json_get(status, "containerStatuses"))
+    JSON_EACH (container, json_get(status, "containerStatuses"))
         read_container(pod, container);
 }
 

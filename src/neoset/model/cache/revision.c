@@ -13,10 +13,10 @@
 
 static uint64_t release_hash(const struct cached_revision *cached, const cJSON *template)
 {
-    if (!json_path(template, "metadata", "annotations", NEOSET_RESTARTED_AT, NULL))
+    if (!json_get(template, "metadata", "annotations", NEOSET_RESTARTED_AT))
         return text_hash64(cached->template_digest);
     CLEANUP_JSON cJSON *without = json_copy(template);
-    json_remove(json_path(without, "metadata", "annotations", NULL), NEOSET_RESTARTED_AT);
+    json_remove(json_get(without, "metadata", "annotations"), NEOSET_RESTARTED_AT);
     char digest[sizeof(cached->template_digest)];
     defaults_digest_template(without, digest);
     return text_hash64(digest);
@@ -24,7 +24,7 @@ static uint64_t release_hash(const struct cached_revision *cached, const cJSON *
 
 static void read_template(struct cached_revision *cached, const cJSON *object)
 {
-    const cJSON *template = json_path(object, "data", "spec", "template", NULL);
+    const cJSON *template = json_get(object, "data", "spec", "template");
     if (!cJSON_IsObject(template))
         return;
     CLEANUP_JSON cJSON *copy = json_copy(template);
@@ -33,7 +33,7 @@ static void read_template(struct cached_revision *cached, const cJSON *object)
     defaults_digest_template(copy, cached->template_digest);
     cached->release_hash = release_hash(cached, copy);
     cached->is_v1 = !kube_object_annotation(object, NEOSET_COMPARISON_ANNOTATION);
-    const cJSON *containers = json_path(copy, "spec", "containers", NULL);
+    const cJSON *containers = json_get(copy, "spec", "containers");
     const cJSON *first = cJSON_IsArray(containers) ? containers->child : NULL;
     cached->images = admission_images(copy, copy);
     cached->first_image = redact_image(json_str(first, "image"));
@@ -67,9 +67,9 @@ struct cached_revision *cached_revision_make(struct intern *pool, const cJSON *o
     const char *cause = kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION);
     CLEANUP_FREE char *redacted = cause ? cause_redact(cause) : NULL;
     cached->cause = intern_get(pool, redacted);
-    const cJSON *entries = json_get(metadata, "managedFields"), *entry = NULL;
-    cJSON_ArrayForEach (entry, entries)
-        if (json_path(entry, "fieldsV1", "f:revision", NULL))
+    const cJSON *entries = json_get(metadata, "managedFields");
+    JSON_EACH (entry, entries)
+        if (json_get(entry, "fieldsV1", "f:revision"))
             cached->written_us = object_read_time(json_str(entry, "time"));
     read_template(cached, object);
     return cached;

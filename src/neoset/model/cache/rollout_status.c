@@ -178,8 +178,7 @@ cJSON *rollout_status_json(const struct rollout_status *rollout)
 
 static void add_nulls(cJSON *patch, const cJSON *old)
 {
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, old) {
+    JSON_EACH (member, old) {
         cJSON *next = json_get(patch, member->string);
         if (!next)
             json_add_item(patch, member->string, cJSON_CreateNull());

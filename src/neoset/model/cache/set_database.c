@@ -13,7 +13,7 @@ enum { HOOK_TIMEOUT_S = 600, HOOK_TIMEOUT_MAX_S = 7 * 86400 };
 
 static void read_primary(struct cached_set *cached, const cJSON *spec)
 {
-    const cJSON *selector = json_path(spec, "updateStrategy", "primary", "selector", NULL);
+    const cJSON *selector = json_get(spec, "updateStrategy", "primary", "selector");
     if (!cached->spec.has_primary)
         return;
     cached->primary_text = selector_print(selector);
@@ -21,7 +21,7 @@ static void read_primary(struct cached_set *cached, const cJSON *spec)
     if (!cached->primary_text || !*cached->primary_text)
         spec_complain(&cached->bad_setting, "spec.updateStrategy.primary.selector is empty or invalid: %s.",
                       remedy);
-    else if (selector_matches(selector, json_path(spec, "template", "metadata", "labels", NULL)))
+    else if (selector_matches(selector, json_get(spec, "template", "metadata", "labels")))
         spec_complain(&cached->bad_setting,
                       "spec.updateStrategy.primary.selector matches the labels of spec.template, so every "
                       "pod would be a primary: %s.",
@@ -40,8 +40,8 @@ bool cached_set_is_primary(const struct cached_set *set, const struct cached_pod
 
 static void read_budget(struct cached_set *cached, const cJSON *spec)
 {
-    const cJSON *node = json_path(spec, "updateStrategy", "podDisruptionBudget", NULL);
-    const char *name = json_path_str(spec, "updateStrategy", "podDisruptionBudget", NULL);
+    const cJSON *node = json_get(spec, "updateStrategy", "podDisruptionBudget");
+    const char *name = json_str(spec, "updateStrategy", "podDisruptionBudget");
     if (!node || cJSON_IsNull(node) || str_equal(name, ""))
         return;
     /* The name becomes a segment of a request's path, where "." or ".." would name something else. */
@@ -55,7 +55,7 @@ static void read_budget(struct cached_set *cached, const cJSON *spec)
 
 static void read_order(struct cached_set *cached, const cJSON *spec)
 {
-    const cJSON *order = json_path(spec, "updateStrategy", "order", NULL);
+    const cJSON *order = json_get(spec, "updateStrategy", "order");
     cached->group = order_group(order, cached->name);
     if (order && !cJSON_IsNull(order) && !order_is_valid(order))
         spec_complain(&cached->bad_setting,
@@ -68,9 +68,9 @@ static void read_order(struct cached_set *cached, const cJSON *spec)
  * restart the containers. */
 static bool check_hook(struct cached_set *cached, const cJSON *spec, const char *name, const cJSON *template)
 {
-    const cJSON *containers = json_path(template, "spec", "containers", NULL);
-    const char *restart = json_path_str(template, "spec", "restartPolicy", NULL);
-    const cJSON *own = json_path(template, "metadata", "labels", NULL);
+    const cJSON *containers = json_get(template, "spec", "containers");
+    const char *restart = json_str(template, "spec", "restartPolicy");
+    const cJSON *own = json_get(template, "metadata", "labels");
     CLEANUP_JSON cJSON *labels = cJSON_IsObject(own) ? json_copy(own) : json_new_object();
     json_set_str(labels, NEOSET_HOOK_LABEL, cached->name);
     if (!cJSON_IsArray(containers) || !json_str(containers->child, "name"))
@@ -115,8 +115,7 @@ static bool check_form(struct cached_set *cached, const cJSON *spec, const char 
                       "spec.hooks.%s needs either template, or fromContainer and command with optional env, "
                       "labels, annotations and resources.",
                       name);
-    else if (container &&
-             !helper_find_container(json_path(spec, "template", "spec", NULL), "name", container))
+    else if (container && !helper_find_container(json_get(spec, "template", "spec"), "name", container))
         spec_complain(
             &cached->bad_setting,
             "spec.hooks.%s.fromContainer is \"%.63s\", but spec.template has no such container: name "
@@ -167,7 +166,7 @@ static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_ki
 
 static void read_primary_only(struct cached_set *cached, const cJSON *spec)
 {
-    if (!json_bool_or(json_path(spec, "hooks", "beforeUpdate", NULL), "primaryOnly", false))
+    if (!json_bool_or(json_get(spec, "hooks", "beforeUpdate"), "primaryOnly", false))
         return;
     cached->primary_only = cached->spec.has_primary;
     if (!cached->primary_only)
@@ -180,7 +179,7 @@ static void read_primary_only(struct cached_set *cached, const cJSON *spec)
  * PodDisruptionBudget. The readiness gate keeps the pod from counting as healthy before the entry exists. */
 static void read_after_replacement(struct cached_set *cached, const cJSON *spec)
 {
-    if (!json_bool_or(json_path(spec, "hooks", "afterUpdate", NULL), "afterReplacement", false))
+    if (!json_bool_or(json_get(spec, "hooks", "afterUpdate"), "afterReplacement", false))
         return;
     if (!cached->budget)
         spec_complain(&cached->bad_setting,

@@ -9,10 +9,7 @@ void spec_complain(char **problem, const char *format, ...)
 {
     if (*problem)
         return;
-    va_list args;
-    va_start(args, format);
-    *problem = xvasprintf(format, args);
-    va_end(args);
+    *problem = FORMAT_ARGUMENTS(format);
 }
 
 /* An integer member between minimum and maximum; absent or null: fallback. */
@@ -208,9 +205,9 @@ bool in_place_keep_init(struct in_place_options *options, const char *container)
 
 static void read_kept_inits(struct in_place_options *options, char **problem, const cJSON *in_place)
 {
-    const cJSON *list = json_get(in_place, "keepInitResults"), *item = NULL;
+    const cJSON *list = json_get(in_place, "keepInitResults");
     bool is_valid = cJSON_IsArray(list) || !is_set(in_place, "keepInitResults");
-    cJSON_ArrayForEach (item, list)
+    JSON_EACH (item, list)
         is_valid = is_valid && cJSON_IsString(item) && in_place_keep_init(options, item->valuestring);
     if (!is_valid)
         spec_complain(

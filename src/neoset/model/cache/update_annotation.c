@@ -14,9 +14,9 @@ struct in_place_state *in_place_state_make(struct intern *pool, const char *targ
 
 void container_resizes_free(struct container_resize *resizes, size_t count)
 {
-    for (size_t i = 0; i < count; i++) {
-        free(resizes[i].container);
-        free(resizes[i].container_id);
+    EACH (resize, resizes, count) {
+        free(resize->container);
+        free(resize->container_id);
     }
     free(resizes);
 }
@@ -25,8 +25,7 @@ void in_place_state_free(struct in_place_state *state)
 {
     if (!state)
         return;
-    for (size_t i = 0; i < state->container_count; i++) {
-        struct container_baseline *baseline = &state->containers[i];
+    EACH_MUTABLE (baseline, state->containers, state->container_count) {
         intern_put(state->pool, baseline->name);
         intern_put(state->pool, baseline->image);
         intern_put(state->pool, baseline->image_id);
@@ -81,8 +80,7 @@ void container_baseline_try(struct in_place_state *state, struct container_basel
                             const char *image, const char *image_id, bool never_ran)
 {
     image_id = value_or_null(image_id);
-    for (size_t i = 0; i < baseline->attempt_count; i++) {
-        struct image_attempt *attempt = &baseline->attempts[i];
+    EACH_MUTABLE (attempt, baseline->attempts, baseline->attempt_count) {
         if (!str_equal(attempt->image, image))
             continue;
         if (image_id) {
@@ -150,8 +148,7 @@ static void parse_container(struct in_place_state *state, const cJSON *node)
     struct container_baseline *baseline =
         in_place_state_add(state, node->string, image, json_str(node, "containerID"),
                            json_str(node, "imageID"), json_bool_or(node, "settled", false));
-    const cJSON *attempt = NULL;
-    cJSON_ArrayForEach (attempt, json_get(node, "tried")) {
+    JSON_EACH (attempt, json_get(node, "tried")) {
         const char *tried = json_str(attempt, "image");
         if (tried)
             container_baseline_try(state, baseline, tried, json_str(attempt, "imageID"),
@@ -179,13 +176,12 @@ struct in_place_state *in_place_state_parse(struct intern *pool, const char *tex
     state->is_rollback = json_bool_or(tree, "rollback", false);
     int64_t restarts = json_int64_or(tree, "restarts", 0);
     state->restarts = restarts > 0 && restarts <= INT32_MAX ? (int)restarts : 0;
-    const cJSON *node = NULL;
-    cJSON_ArrayForEach (node, json_get(tree, "containers")) {
+    JSON_EACH (node, json_get(tree, "containers")) {
         if (node->string && !in_place_state_container(state, node->string))
             parse_container(state, node);
     }
     state->is_announcement = json_bool_or(tree, "announced", false);
-    cJSON_ArrayForEach (node, json_get(tree, "resize"))
+    JSON_EACH (node, json_get(tree, "resize"))
         parse_resize(state, node);
     return state;
 }
@@ -243,13 +239,12 @@ char *in_place_state_print(const struct in_place_state *state)
     if (state->witness)
         json_add_str(tree, "witness", state->witness);
     cJSON *containers = json_add_object(tree, "containers");
-    for (size_t i = 0; i < state->container_count; i++)
-        json_add_item(containers, state->containers[i].name, container_json(&state->containers[i]));
+    EACH (container, state->containers, state->container_count)
+        json_add_item(containers, container->name, container_json(container));
     if (state->is_announcement)
         json_add_bool(tree, "announced", true);
-    for (size_t i = 0; i < state->resize_count; i++)
-        json_set_item(json_ensure_object(tree, "resize"), state->resizes[i].container,
-                      resize_json(&state->resizes[i]));
+    EACH (resize, state->resizes, state->resize_count)
+        json_set_item(json_ensure_object(tree, "resize"), resize->container, resize_json(resize));
     return json_print_sorted(tree);
 }
 

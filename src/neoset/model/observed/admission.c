@@ -11,8 +11,7 @@ static const char *const lists[] = {"containers", "initContainers"};
 /* The pod's container of the same name as `container`, or NULL. */
 static cJSON *find_namesake(const cJSON *pod, size_t list, const cJSON *container)
 {
-    cJSON *item = NULL;
-    cJSON_ArrayForEach (item, json_path(pod, "spec", lists[list], NULL))
+    JSON_EACH_MUTABLE (item, json_get(pod, "spec", lists[list]))
         if (str_equal(json_str(item, "name"), json_str(container, "name")))
             return item;
     return NULL;
@@ -59,10 +58,9 @@ cJSON *admission_images(const cJSON *sent, const cJSON *admitted)
 {
     cJSON *images = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(admitted, "spec", lists[i], NULL)) {
+        JSON_EACH (container, json_get(admitted, "spec", lists[i])) {
             const char *name = json_str(container, "name"), *image = json_str(container, "image");
-            if (name && image && object_find_item(json_path(sent, "spec", lists[i], NULL), "name", name))
+            if (name && image && object_find_item(json_get(sent, "spec", lists[i]), "name", name))
                 json_set_str(images, name, image);
         }
     }
@@ -72,8 +70,7 @@ cJSON *admission_images(const cJSON *sent, const cJSON *admitted)
 static char *first_other_image(const cJSON *expected, const cJSON *admitted)
 {
     CLEANUP_JSON cJSON *images = admission_images(admitted, admitted);
-    const cJSON *image = NULL;
-    cJSON_ArrayForEach (image, expected)
+    JSON_EACH (image, expected)
         if (!str_equal(image->valuestring, json_str(images, image->string)))
             return xstrdup(image->string);
     return NULL;
@@ -96,8 +93,7 @@ static bool has_unsent_change(const char *live_resources, const cJSON *sent, con
 static char *first_other_size(const struct admission_check *check, const cJSON *admitted)
 {
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(admitted, "spec", lists[list], NULL)) {
+        JSON_EACH (container, json_get(admitted, "spec", lists[list])) {
             const cJSON *sent = find_namesake(check->bodies->child, list, container);
             if (!step_is_contained(sent, container) || has_unsent_change(check->resources, sent, container))
                 return xstrdup(json_str(container, "name"));
@@ -111,8 +107,7 @@ void admission_level_spec(cJSON *before, const cJSON *after)
     CLEANUP_JSON cJSON *old = json_copy(before);
     json_set_item(before, "spec", json_copy(json_get(after, "spec")));
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(before, "spec", lists[list], NULL)) {
+        JSON_EACH_MUTABLE (container, json_get(before, "spec", lists[list])) {
             const cJSON *resources = json_get(find_namesake(old, list, container), "resources");
             if (resources && cJSON_IsObject(container))
                 json_set_item(container, "resources", json_copy(resources));
@@ -135,8 +130,7 @@ cJSON *admission_same_pod_bodies(cJSON *before, cJSON *after)
 static void drop_resized(cJSON *admitted, const cJSON *sent, const cJSON *other)
 {
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(sent, "spec", lists[list], NULL)) {
+        JSON_EACH (container, json_get(sent, "spec", lists[list])) {
             struct resources one = resources_read(json_get(container, "resources"));
             struct resources two =
                 resources_read(json_get(find_namesake(other, list, container), "resources"));
@@ -157,8 +151,8 @@ static cJSON *admitted_parts(const cJSON *sent, const cJSON *admitted)
     cJSON *metadata = json_add_object(result, "metadata");
     for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
         cJSON *added = json_add_object(metadata, maps[i]);
-        const cJSON *own = json_path(sent, "metadata", maps[i], NULL), *member = NULL;
-        cJSON_ArrayForEach (member, json_path(admitted, "metadata", maps[i], NULL)) {
+        const cJSON *own = json_get(sent, "metadata", maps[i]);
+        JSON_EACH (member, json_get(admitted, "metadata", maps[i])) {
             if (member->string && !str_equal(json_str(own, member->string), member->valuestring))
                 json_set_item(added, member->string, json_copy(member));
         }
@@ -175,8 +169,8 @@ static cJSON *without_noise(const cJSON *node, const cJSON *first, const cJSON *
     if (!node->child)
         return cJSON_CreateNull();
     cJSON *copy = cJSON_IsObject(node) ? json_new_object() : json_new_array();
-    const cJSON *a = first->child, *b = again->child, *child = NULL;
-    cJSON_ArrayForEach (child, node) {
+    const cJSON *a = first->child, *b = again->child;
+    JSON_EACH (child, node) {
         if (cJSON_IsObject(node))
             json_set_item(
                 copy, child->string,

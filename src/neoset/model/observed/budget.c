@@ -42,7 +42,7 @@ bool budget_lists(const struct budget *budget, const char *pod, int64_t *ret_us)
  * sum, and disruptionsAllowed is too high. */
 static bool expects_too_few(const struct budget *budget)
 {
-    return !cJSON_IsNumber(json_path(budget->object, "spec", "minAvailable", NULL)) &&
+    return !cJSON_IsNumber(json_get(budget->object, "spec", "minAvailable")) &&
            json_int64_or(json_get(budget->object, "status"), "expectedPods", 0) < budget->shared_by;
 }
 
@@ -56,7 +56,7 @@ bool budget_is_exceeded(const struct budget *budget)
 /* An empty selector selects every pod, and a missing one none. */
 static bool selects(const struct budget *budget, const struct cached_pod *pod)
 {
-    const cJSON *selector = json_path(budget->object, "spec", "selector", NULL);
+    const cJSON *selector = json_get(budget->object, "spec", "selector");
     if (!cJSON_IsObject(selector))
         return false;
     CLEANUP_FREE char *printed = selector_print(selector), *text = json_print(selector);

@@ -163,7 +163,7 @@ static struct write_history *need_history(struct refusals *refusals, const struc
 static uint32_t hash_of_step(const struct step_outcome *outcome)
 {
     CLEANUP_FREE char *text = xasprintf("%d %s %s", (int)outcome->step_kind, outcome->fingerprint ?: "",
-                                        json_path_str(outcome->object, "metadata", "uid", NULL) ?: "");
+                                        json_str(outcome->object, "metadata", "uid") ?: "");
     uint64_t hash = text_hash64(text);
     uint32_t folded = (uint32_t)(hash ^ hash >> 32);
     return folded ? folded : 1;

@@ -14,8 +14,8 @@ static bool contains(const cJSON *whole, const cJSON *part, enum comparison comp
         return !part;
     if (!cJSON_IsObject(part) && !cJSON_IsArray(part))
         return comparison == FIELDS || json_equal(whole, part);
-    const cJSON *child = NULL, *item = whole->child;
-    cJSON_ArrayForEach (child, part) {
+    const cJSON *item = whole->child;
+    JSON_EACH (child, part) {
         if (cJSON_IsObject(part)) {
             if (!contains(json_get(whole, child->string), child, comparison))
                 return false;
@@ -58,8 +58,7 @@ bool admitted_covers(const cJSON *admitted, const cJSON *other)
 static void set_image(cJSON *template, const char *name, const char *image)
 {
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(template, "spec", lists[i], NULL))
+        JSON_EACH_MUTABLE (container, json_get(template, "spec", lists[i]))
             if (name && image && str_equal(json_str(container, "name"), name))
                 json_set_str(container, "image", image);
     }
@@ -69,8 +68,7 @@ void admitted_level_pod(cJSON *before, const cJSON *after)
 {
     json_set_item(before, "metadata", json_copy(json_get(after, "metadata")));
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(after, "spec", lists[i], NULL))
+        JSON_EACH (container, json_get(after, "spec", lists[i]))
             set_image(before, json_str(container, "name"), json_str(container, "image"));
     }
 }
@@ -83,16 +81,14 @@ static bool is_rewritten_back(const struct image_difference *image, const cJSON 
 void admitted_level_diff(struct template_diff *diff, bool is_same_pod, const cJSON *images)
 {
     bool changes = is_same_pod;
-    for (size_t i = 0; i < diff->image_count; i++)
-        changes |= is_rewritten_back(&diff->images[i], images);
+    EACH (image, diff->images, diff->image_count)
+        changes |= is_rewritten_back(image, images);
     if (!changes)
         return;
     if (is_same_pod)
         json_set_item(diff->from, "spec", json_copy(json_get(diff->to, "spec")));
-    for (size_t i = 0; i < diff->image_count; i++) {
-        const struct image_difference *image = &diff->images[i];
+    EACH (image, diff->images, diff->image_count)
         set_image(diff->from, image->container, is_rewritten_back(image, images) ? image->to : image->from);
-    }
     CLEANUP_FREE char *from = json_print(diff->from), *to = json_print(diff->to);
     template_diff_done(diff);
     template_diff_make(from, to, diff);

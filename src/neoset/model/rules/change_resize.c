@@ -14,7 +14,7 @@ static const char *const lists[] = {"containers", "initContainers"};
 
 static const cJSON *containers_of(const cJSON *template, size_t list)
 {
-    return json_path(template, "spec", lists[list], NULL);
+    return json_get(template, "spec", lists[list]);
 }
 
 static bool is_ordinary_init(const cJSON *container, size_t list)
@@ -144,8 +144,7 @@ static enum qos_class qos_class(const cJSON *template)
 {
     bool has_any = false, is_guaranteed = true;
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, containers_of(template, list)) {
+        JSON_EACH (container, containers_of(template, list)) {
             struct resources values = resources_read(json_get(container, "resources"));
             for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
                 int64_t limit = values.milli[resource_is_memory(key) ? LIMITS_MEMORY : LIMITS_CPU];
@@ -159,7 +158,7 @@ static enum qos_class qos_class(const cJSON *template)
 
 static bool variable_reads(const cJSON *variable, const char *reader, const struct container_resize *resize)
 {
-    const cJSON *selector = json_path(variable, "valueFrom", "resourceFieldRef", NULL);
+    const cJSON *selector = json_get(variable, "valueFrom", "resourceFieldRef");
     const char *source = json_str(selector, "containerName");
     if (!selector || !str_equal(source && *source ? source : reader, resize->container))
         return false;
@@ -178,10 +177,9 @@ static void check_variables(struct pod_change *change, const cJSON *template,
                             const struct container_resize *resize)
 {
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        const cJSON *container = NULL, *variable = NULL;
-        cJSON_ArrayForEach (container, containers_of(template, list)) {
+        JSON_EACH (container, containers_of(template, list)) {
             const char *name = json_str(container, "name");
-            cJSON_ArrayForEach (variable, json_get(container, "env"))
+            JSON_EACH (variable, json_get(container, "env"))
                 if (name && variable_reads(variable, name, resize) && !change_restarts(change, name))
                     change_recreate_because(
                         change, "an environment variable of container %s reads a resized value", name);
@@ -192,8 +190,8 @@ static void check_variables(struct pod_change *change, const cJSON *template,
 static void check_restart(struct pod_change *change, const struct cached_pod *pod, const char *container)
 {
     struct resources reported;
-    for (size_t i = 0; i < change->patch.image_count; i++)
-        if (change->patch.images[i].role != ROLE_INIT) {
+    EACH (image, change->patch.images, change->patch.image_count)
+        if (image->role != ROLE_INIT) {
             change_recreate_because(change, "the resize restarts container %s, and an image changes too",
                                     container);
             break;
@@ -220,8 +218,7 @@ static void check_volumes(struct pod_change *change, const struct change_input *
     int64_t old_limit = total_at(change, input, STAGE_ORIGINAL).milli[LIMITS_MEMORY];
     if (total_at(change, input, STAGE_TO).milli[LIMITS_MEMORY] <= old_limit)
         return;
-    const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, json_path(input->diff->to, "spec", "volumes", NULL)) {
+    JSON_EACH (volume, json_get(input->diff->to, "spec", "volumes")) {
         const cJSON *directory = json_get(volume, "emptyDir");
         int64_t size = resource_read(json_get(directory, "sizeLimit"));
         const char *name = json_str(volume, "name");
@@ -259,28 +256,25 @@ static void check_falling_total(struct pod_change *change, const struct change_i
             cpu_rises = true;
     if (cpu_rises)
         change_recreate_because(change, "its total memory limit falls, so the kubelet may not raise its CPU");
-    for (size_t i = 0; i < change->resize_count; i++)
-        if (changes_memory_while_running(input->diff->to, &change->resizes[i]))
+    EACH (resize, change->resizes, change->resize_count)
+        if (changes_memory_while_running(input->diff->to, resize))
             change_recreate_because(
                 change, "its total memory limit falls, so the kubelet may not resize container %s",
-                change->resizes[i].container);
+                resize->container);
 }
 
 /* --- the pod -------------------------------------------------------------------------------------------- */
 
 static bool all_containers_run(const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < pod->container_count; i++)
-        if (pod->containers[i].state != CONTAINER_RUNNING)
-            return false;
-    return true;
+    return !ANY(container, pod->containers, pod->container_count, container->state != CONTAINER_RUNNING);
 }
 
 /* The kubelet reports each container's present values, so it will report the new ones. */
 static bool reports_resources(const struct pod_change *change, const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < change->resize_count; i++) {
-        const char *name = change->resizes[i].container;
+    EACH (resize, change->resizes, change->resize_count) {
+        const char *name = resize->container;
         struct resources reported;
         if (cached_pod_container(pod, name) &&
             !resources_list_find(pod->resources, RESOURCES_STATUS, name, &reported))
@@ -316,8 +310,7 @@ static void check_pod(struct pod_change *change, const struct change_input *inpu
 /* After an undo, values that the kubelet has not begun to apply are simply written back. */
 static bool is_taken_back(const struct pod_change *change, const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < change->resize_count; i++) {
-        const struct container_resize *resize = &change->resizes[i];
+    EACH (resize, change->resizes, change->resize_count) {
         const struct container_resize *earlier = in_place_state_resize(pod->state, resize->container);
         if (!earlier || !resources_equal(&resize->from, &earlier->to))
             return false;
@@ -336,26 +329,25 @@ void change_find_resizes(struct pod_change *change, const struct change_input *i
     if (!diff->resources && input->resize.state == RESIZE_NONE)
         return;
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, containers_of(diff->to, list))
+        JSON_EACH (container, containers_of(diff->to, list))
             find_resize(change, input, container, list);
     }
     if (input->resize.state == RESIZE_FAILED && !is_taken_back(change, input->pod))
         change_recreate_because(change, "its resize failed: %s", input->resize.why);
     if (change->resize_count == 0)
         return;
-    const cJSON *pod_level = json_path(diff->to, "spec", "resources", NULL);
+    const cJSON *pod_level = json_get(diff->to, "spec", "resources");
     if (pod_level && pod_level->child)
         change_recreate_because(change, "a pod with spec.resources is not resized");
     /* The API server rejects a resize that changes a pod's QoS class. */
     if (qos_class(diff->from) != qos_class(diff->to))
         change_recreate_because(change, "its QoS class changes");
     bool restarts = false;
-    for (size_t i = 0; i < change->resize_count; i++) {
-        check_variables(change, diff->to, &change->resizes[i]);
-        restarts = restarts || change->resizes[i].restarts;
-        if (change->resizes[i].restarts)
-            check_restart(change, input->pod, change->resizes[i].container);
+    EACH (resize, change->resizes, change->resize_count) {
+        check_variables(change, diff->to, resize);
+        restarts = restarts || resize->restarts;
+        if (resize->restarts)
+            check_restart(change, input->pod, resize->container);
     }
     check_volumes(change, input);
     /* A falling total matters only if a container restarts. Otherwise the kubelet keeps trying the resize,

@@ -104,24 +104,22 @@ enum { PATH_MAX_LENGTH = 512 };
 /* Abbreviates key to "C", "P" or "H" where the table does. */
 static const char *table_key(const char *parent, const char *key)
 {
-    if (str_equal(parent, "spec") && (str_equal(key, "containers") || str_equal(key, "initContainers") ||
-                                      str_equal(key, "ephemeralContainers")))
+    if (str_equal(parent, "spec") && (IS_ONE_OF(key, "containers", "initContainers", "ephemeralContainers")))
         return "C";
-    if (str_equal(parent, "spec.C") && (str_equal(key, "livenessProbe") || str_equal(key, "readinessProbe") ||
-                                        str_equal(key, "startupProbe")))
+    if (str_equal(parent, "spec.C") && (IS_ONE_OF(key, "livenessProbe", "readinessProbe", "startupProbe")))
         return "P";
-    if (str_equal(parent, "spec.C.lifecycle") && (str_equal(key, "postStart") || str_equal(key, "preStop")))
+    if (str_equal(parent, "spec.C.lifecycle") && (IS_ONE_OF(key, "postStart", "preStop")))
         return "H";
     return key;
 }
 
 static bool is_default(const char *path, const cJSON *node)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
-        if (!str_equal(table[i].path, path))
+    EACH (item, table, ARRAY_SIZE(table)) {
+        if (!str_equal(item->path, path))
             continue;
         CLEANUP_FREE char *text = json_print(node);
-        return str_equal(text, table[i].value);
+        return str_equal(text, item->value);
     }
     return false;
 }
@@ -186,8 +184,7 @@ static void strip_requests(cJSON *container)
 {
     cJSON *resources = json_get(container, "resources");
     cJSON *requests = json_get(resources, "requests");
-    const cJSON *limit = NULL;
-    cJSON_ArrayForEach (limit, json_get(resources, "limits")) {
+    JSON_EACH (limit, json_get(resources, "limits")) {
         const cJSON *request = json_get(requests, limit->string);
         if (request && json_equal(request, limit))
             json_remove(requests, limit->string);
@@ -199,8 +196,7 @@ static void strip_requests(cJSON *container)
 /* With hostNetwork, hostPort defaults to containerPort. */
 static void strip_host_ports(cJSON *container)
 {
-    cJSON *port = NULL;
-    cJSON_ArrayForEach (port, json_get(container, "ports")) {
+    JSON_EACH_MUTABLE (port, json_get(container, "ports")) {
         const cJSON *host = json_get(port, "hostPort");
         if (host && json_equal(host, json_get(port, "containerPort")))
             json_remove(port, "hostPort");
@@ -214,8 +210,7 @@ static void strip_related(cJSON *template)
     remove_if(spec, "serviceAccount", json_str(spec, "serviceAccountName"));
     static const char *const lists[] = {"containers", "initContainers"};
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_get(spec, lists[list])) {
+        JSON_EACH_MUTABLE (container, json_get(spec, lists[list])) {
             strip_pull_policy(container);
             strip_requests(container);
             if (host_network)

@@ -25,8 +25,7 @@ int health_count_crashes(const struct cached_pod *pod)
     if (!pod->state)
         return restarts;
     restarts -= pod->state->restarts;
-    for (size_t i = 0; i < pod->state->container_count; i++) {
-        const struct container_baseline *baseline = &pod->state->containers[i];
+    EACH (baseline, pod->state->containers, pod->state->container_count) {
         const struct cached_container *container = cached_pod_container(pod, baseline->name);
         if (container && !str_equal(container->container_id, baseline->container_id))
             restarts--;
@@ -62,8 +61,7 @@ static struct containers read_containers(const struct cached_pod *pod, struct po
     struct containers found = {.is_starting = pod->runs_init};
     bool is_patched = pod->state && pod->state->container_count > 0;
     health->failing = pod->failing_init;
-    for (size_t i = 0; i < pod->container_count; i++) {
-        const struct cached_container *container = &pod->containers[i];
+    EACH (container, pod->containers, pod->container_count) {
         /* If several containers fail, the database's error is the one that counts. */
         if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason) &&
             !database_waits_with_error(health))

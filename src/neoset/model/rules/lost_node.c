@@ -20,8 +20,8 @@ static bool ignores_patch(const struct cached_pod *pod)
     if (pod->observed_generation >= pod->generation)
         return false;
     /* A kubelet that is busy with an earlier patch, as in a slow pull, answers late. */
-    for (size_t i = 0; i < pod->state->container_count; i++)
-        if (!pod->state->containers[i].settled || pod->state->containers[i].attempt_count > 0)
+    EACH (container, pod->state->containers, pod->state->container_count)
+        if (!container->settled || container->attempt_count > 0)
             return false;
     return pod->ready != IS_TRUE && cached_pod_probes_ready(pod);
 }
@@ -41,10 +41,7 @@ static bool awaits_restart(const struct cached_pod *pod)
 
 static bool has_stopped(const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < pod->container_count; i++)
-        if (pod->containers[i].state != CONTAINER_TERMINATED)
-            return false;
-    return true;
+    return !ANY(container, pod->containers, pod->container_count, container->state != CONTAINER_TERMINATED);
 }
 
 /* We have set our gate True, and nothing else keeps the pod from being Ready. A working kubelet would say so.

@@ -18,13 +18,11 @@ static int64_t add(int64_t a, int64_t b)
 
 static struct resources values_at_stage(const struct sum *sum, const char *container, struct resources values)
 {
-    for (size_t i = 0; i < sum->resize_count; i++) {
-        const struct container_resize *resize = &sum->resizes[i];
+    EACH (resize, sum->resizes, sum->resize_count)
         if (str_equal(resize->container, container))
             return sum->stage == STAGE_ORIGINAL ? resize->original
                    : sum->stage == STAGE_FROM   ? resize->from
                                                 : resize->to;
-    }
     return values;
 }
 
@@ -48,11 +46,10 @@ static void add_container(struct sum *sum, const char *name, enum container_role
 
 static void add_template(struct sum *sum, const cJSON *template)
 {
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_path(template, "spec", "containers", NULL))
+    JSON_EACH (container, json_get(template, "spec", "containers"))
         add_container(sum, json_str(container, "name"), ROLE_CONTAINER,
                       resources_read(json_get(container, "resources")));
-    cJSON_ArrayForEach (container, json_path(template, "spec", "initContainers", NULL))
+    JSON_EACH (container, json_get(template, "spec", "initContainers"))
         add_container(sum, json_str(container, "name"),
                       object_is_sidecar(container) ? ROLE_SIDECAR : ROLE_INIT,
                       resources_read(json_get(container, "resources")));

@@ -33,11 +33,11 @@ static bool has_image(const struct cached_container *container)
 enum prefetch_state prefetch_state_of(const struct cached_pod *pod)
 {
     bool found = pod->container_count > 0, seen = false, awaits_init = false, is_creating = true;
-    for (size_t i = 0; i < pod->container_count; i++) {
-        found = found && has_image(&pod->containers[i]);
-        seen = seen || pod->containers[i].state != CONTAINER_UNKNOWN;
-        awaits_init |= str_equal(pod->containers[i].reason, "PodInitializing");
-        is_creating &= str_equal(pod->containers[i].reason, "ContainerCreating");
+    EACH (container, pod->containers, pod->container_count) {
+        found = found && has_image(container);
+        seen = seen || container->state != CONTAINER_UNKNOWN;
+        awaits_init |= str_equal(container->reason, "PodInitializing");
+        is_creating &= str_equal(container->reason, "ContainerCreating");
     }
     if (found)
         return PREFETCH_FOUND;

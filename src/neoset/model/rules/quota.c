@@ -18,14 +18,13 @@ static amount read_amount(const cJSON *node)
 static amount pod_amount(const cJSON *spec, const char *side, const char *resource)
 {
     amount running = 0, peak = 0;
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_get(spec, "initContainers")) {
+    JSON_EACH (container, json_get(spec, "initContainers")) {
         amount own = read_amount(json_path(container, "resources", side, resource, NULL));
         peak = MAX(peak, running + own);
         if (str_equal(json_str(container, "restartPolicy"), "Always"))
             running += own;
     }
-    cJSON_ArrayForEach (container, json_get(spec, "containers"))
+    JSON_EACH (container, json_get(spec, "containers"))
         running += read_amount(json_path(container, "resources", side, resource, NULL));
     const cJSON *pod_level = json_path(spec, "resources", side, resource, NULL);
     return (pod_level ? read_amount(pod_level) : MAX(running, peak)) +
@@ -39,8 +38,7 @@ struct names {
 
 static void add_names(struct names *names, const cJSON *owner, const char *side)
 {
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_path(owner, "resources", side, NULL)) {
+    JSON_EACH (resource, json_path(owner, "resources", side, NULL)) {
         size_t at = 0;
         while (at < names->count && !str_equal(names->items[at], resource->string))
             at++;
@@ -53,10 +51,9 @@ static void add_usage(char **usage, const cJSON *spec, const char *side)
 {
     struct names names = {0};
     add_names(&names, spec, side);
-    const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_get(spec, "initContainers"))
+    JSON_EACH (container, json_get(spec, "initContainers"))
         add_names(&names, container, side);
-    cJSON_ArrayForEach (container, json_get(spec, "containers"))
+    JSON_EACH (container, json_get(spec, "containers"))
         add_names(&names, container, side);
     for (size_t i = 0; i < names.count; i++) {
         struct quantity total = {.nano = pod_amount(spec, side, names.items[i])};
@@ -98,7 +95,7 @@ static amount listed_amount(const char *list, const char *name)
  * "requests.cpu". */
 static amount freed_amount(const char *usage, const char *name)
 {
-    if (str_equal(name, "pods") || str_equal(name, "count/pods"))
+    if (IS_ONE_OF(name, "pods", "count/pods"))
         return ONE_POD;
     bool has_side = str_starts_with(name, "requests.") || str_starts_with(name, "limits.");
     CLEANUP_FREE char *full_name = xasprintf("%s%s", has_side ? "" : "requests.", name);

@@ -11,8 +11,7 @@
 /* Whether the pod's spec has the new values of each container, or the old ones. */
 static bool spec_has(const struct cached_pod *pod, bool new_values)
 {
-    for (size_t i = 0; i < pod->state->resize_count; i++) {
-        const struct container_resize *resize = &pod->state->resizes[i];
+    EACH (resize, pod->state->resizes, pod->state->resize_count) {
         struct resources live;
         (void)resources_list_find(pod->resources, RESOURCES_SPEC, resize->container, &live);
         if (!resources_equal(&live, new_values ? &resize->to : &resize->from))
@@ -67,8 +66,7 @@ static const char *check_container(const struct cached_pod *pod, const struct co
 
 static bool has_same_containers(const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < pod->state->resize_count; i++) {
-        const struct container_resize *resize = &pod->state->resizes[i];
+    EACH (resize, pod->state->resizes, pod->state->resize_count) {
         const struct cached_container *container = cached_pod_container(pod, resize->container);
         if (container && !str_equal(container->container_id, resize->container_id))
             return false;
@@ -78,8 +76,8 @@ static bool has_same_containers(const struct cached_pod *pod)
 
 static bool reports_cpu_limits(const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < pod->state->resize_count; i++) {
-        const char *name = pod->state->resizes[i].container;
+    EACH (resize, pod->state->resizes, pod->state->resize_count) {
+        const char *name = resize->container;
         if (cached_pod_container(pod, name) && !resize_is_reported(pod, name, LIMITS_CPU))
             return false;
     }
@@ -134,8 +132,7 @@ struct resize_progress resize_check(const struct cached_pod *pod, const struct p
     struct resize_progress progress = {.again_boot_us = INT64_MAX};
     if (!cached_pod_is_resizing(pod))
         return progress;
-    for (size_t i = 0; i < pod->state->resize_count; i++) {
-        const struct container_resize *resize = &pod->state->resizes[i];
+    EACH (resize, pod->state->resizes, pod->state->resize_count) {
         const struct cached_container *container = cached_pod_container(pod, resize->container);
         progress.restarts = progress.restarts || resize->restarts;
         bool has_restarted = container && container->state == CONTAINER_RUNNING &&
@@ -175,8 +172,8 @@ struct resize_progress resize_check(const struct cached_pod *pod, const struct p
 void resize_announce(struct in_place_state *state, const struct cached_pod *pod,
                      const struct container_resize *resizes, size_t count)
 {
-    for (size_t i = 0; i < count; i++)
-        in_place_state_add_resize(state, &resizes[i]);
+    EACH (resize, resizes, count)
+        in_place_state_add_resize(state, resize);
     /* The containers of an earlier resize stay in the annotation, because an undo needs their original
      * values. */
     for (size_t i = 0; pod->state && i < pod->state->resize_count; i++) {
@@ -196,9 +193,9 @@ bool resize_is_announced(const struct cached_pod *pod, const char *revision,
 {
     if (!pod->state || !pod->state->is_announcement || !str_equal(pod->state->revision, revision))
         return false;
-    for (size_t i = 0; i < count; i++) {
-        const struct container_resize *announced = in_place_state_resize(pod->state, resizes[i].container);
-        if (!announced || !resources_equal(&announced->to, &resizes[i].to))
+    EACH (resize, resizes, count) {
+        const struct container_resize *announced = in_place_state_resize(pod->state, resize->container);
+        if (!announced || !resources_equal(&announced->to, &resize->to))
             return false;
     }
     return true;
@@ -207,17 +204,17 @@ bool resize_is_announced(const struct cached_pod *pod, const char *revision,
 char *resize_text(const struct container_resize *resizes, size_t count)
 {
     CLEANUP_FREE char *first = NULL;
-    for (size_t i = 0; i < count; i++) {
+    EACH (resize, resizes, count) {
         /* Limits first: they matter most. */
         for (enum resource_key key = RESOURCE_KEY_COUNT; key-- > 0;) {
-            if (resizes[i].from.milli[key] == resizes[i].to.milli[key])
+            if (resize->from.milli[key] == resize->to.milli[key])
                 continue;
             if (first)
                 return xasprintf("%s and others", first);
-            CLEANUP_FREE char *from = resource_text(key, resizes[i].from.milli[key]);
-            CLEANUP_FREE char *to = resource_text(key, resizes[i].to.milli[key]);
+            CLEANUP_FREE char *from = resource_text(key, resize->from.milli[key]);
+            CLEANUP_FREE char *to = resource_text(key, resize->to.milli[key]);
             first = xasprintf("%s.%s of %s %s -> %s", resource_side(key), resource_name(key),
-                              resizes[i].container, from, to);
+                              resize->container, from, to);
         }
     }
     return first ? STEAL(first) : xstrdup("CPU and memory");

@@ -46,8 +46,7 @@ static struct completion_order order_of(const struct revision_history *history, 
     const struct rollout_status *rollout = &history->set->rollout;
     struct completion_order order = {NEVER_COMPLETED, NEVER_COMPLETED, NEVER_COMPLETED};
     int position = 0;
-    const cJSON *completed = NULL;
-    cJSON_ArrayForEach (completed, history->set->completed_revisions)
+    JSON_EACH (completed, history->set->completed_revisions)
         note(history, name, completed->valuestring, position++, &order);
     /* The list may lag behind the current revision. */
     if (rollout->current_was_available && rollout->current_revision)

@@ -7,12 +7,7 @@ enum { SELECTOR_TEXT_MAX = 64 * 1024 };
 
 static bool has_value(const cJSON *values, const char *text)
 {
-    const cJSON *value = NULL;
-    cJSON_ArrayForEach (value, values) {
-        if (cJSON_IsString(value) && str_equal(value->valuestring, text))
-            return true;
-    }
-    return false;
+    return JSON_ANY(value, values, cJSON_IsString(value) && str_equal(value->valuestring, text));
 }
 
 static bool expression_matches(const cJSON *expression, const cJSON *labels)
@@ -45,24 +40,18 @@ bool selector_matches(const cJSON *selector, const cJSON *labels)
     const cJSON *expressions = json_get(selector, "matchExpressions");
     if (!has_children(wanted) && !has_children(expressions))
         return false;
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, wanted) {
+    JSON_EACH (item, wanted) {
         if (!cJSON_IsString(item) || !str_equal(json_str(labels, item->string), item->valuestring))
             return false;
     }
-    cJSON_ArrayForEach (item, expressions) {
-        if (!expression_matches(item, labels))
-            return false;
-    }
-    return true;
+    return !JSON_ANY(item, expressions, !expression_matches(item, labels));
 }
 
 /* values joined by commas. */
 static int add_values(struct buf *text, const cJSON *values)
 {
     int result = 0;
-    const cJSON *value = NULL;
-    cJSON_ArrayForEach (value, values) {
+    JSON_EACH (value, values) {
         if (!cJSON_IsString(value))
             return -ERROR_INVALID;
         result |= buf_addf(text, "%s%s", value == values->child ? "" : ",", value->valuestring);
@@ -96,8 +85,7 @@ static int add_labels(struct buf *text, const cJSON *labels)
     CLEANUP_FREE char *sorted_text = json_print_sorted(labels);
     CLEANUP_JSON cJSON *sorted = NULL;
     int result = json_parse(sorted_text, strlen(sorted_text), &sorted, NULL);
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, sorted) {
+    JSON_EACH (item, sorted) {
         if (!cJSON_IsString(item))
             return -ERROR_INVALID;
         result |= buf_addf(text, "%s%s=%s", text->length ? "," : "", item->string, item->valuestring);
@@ -109,8 +97,7 @@ char *selector_print(const cJSON *selector)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(SELECTOR_TEXT_MAX);
     int result = add_labels(&text, json_get(selector, "matchLabels"));
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, json_get(selector, "matchExpressions")) {
+    JSON_EACH (item, json_get(selector, "matchExpressions")) {
         if (text.length)
             result |= buf_add_char(&text, ',');
         result |= add_expression(&text, item);
@@ -122,8 +109,7 @@ char *labels_print(const cJSON *labels)
 {
     static const char *const own[] = {NEOSET_REVISION_LABEL, NEOSET_INDEX_LABEL, NEOSET_POD_NAME_LABEL};
     CLEANUP_BUF struct buf text = BUF_INIT(SELECTOR_TEXT_MAX);
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, labels) {
+    JSON_EACH (label, labels) {
         bool is_own = !cJSON_IsString(label);
         for (size_t i = 0; i < ARRAY_SIZE(own); i++)
             is_own = is_own || strcmp(label->string, own[i]) == 0;

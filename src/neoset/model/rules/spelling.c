@@ -125,11 +125,11 @@ static cJSON *quantity_value(const cJSON *node, unsigned step_nano)
 
 static void unify_resource_list(cJSON *object, const char *key)
 {
-    const cJSON *list = json_get(object, key), *member = NULL;
+    const cJSON *list = json_get(object, key);
     if (!cJSON_IsObject(list))
         return;
     cJSON *unified = json_new_object();
-    cJSON_ArrayForEach (member, list)
+    JSON_EACH (member, list)
         json_set_item(unified, member->string, quantity_value(member, NANO_PER_MILLI));
     json_set_item(object, key, unified);
 }

@@ -44,8 +44,7 @@ static void compare_templates(const char *present, const char *earlier, struct u
     struct template_diff diff;
     template_diff_make(present, earlier, &diff);
     bool has_other_change = diff.spec_differs || diff.labels->child;
-    const cJSON *annotation = NULL;
-    cJSON_ArrayForEach (annotation, diff.annotations) {
+    JSON_EACH (annotation, diff.annotations) {
         /* An annotation that only the present template has is null in the diff. */
         const cJSON *written = cJSON_IsNull(annotation)
                                    ? json_path(diff.from, "metadata", "annotations", annotation->string, NULL)

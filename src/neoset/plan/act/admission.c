@@ -64,10 +64,7 @@ bool plan_check_images(struct plan *plan, const struct slot *slot)
 /* Whether a pod may have been adopted from a StatefulSet. Such a pod lacks our readiness gate. */
 static bool may_be_adopted(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (slot_is_live(&plan->slots[i]) && !plan->slots[i].pod->has_gate)
-            return true;
-    return false;
+    return ANY(slot, plan->slots, plan->slot_count, slot_is_live(slot) && !slot->pod->has_gate);
 }
 
 bool plan_check_same_pod(struct plan *plan, const struct slot *slot, const struct pod_change *change)
@@ -122,10 +119,7 @@ bool plan_check_injection(struct plan *plan, const struct slot *slot, const stru
 /* A running hook's pod may use up a quota, so the dry run of another hook's pod would be rejected. */
 static bool is_any_hook_running(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->stored.hooks.count; i++)
-        if (plan->stored.hooks.items[i].state == HOOK_RUNNING)
-            return true;
-    return false;
+    return ANY(hook, plan->stored.hooks.items, plan->stored.hooks.count, hook->state == HOOK_RUNNING);
 }
 
 static char *hook_key(enum hook_kind kind, const struct cached_revision *revision)
@@ -214,9 +208,9 @@ cJSON *plan_request_patch(struct plan *plan, enum admission_kind kind, const str
     check->pod = xstrdup(pod->name);
     check->resources = xstrdup_or_null(pod->resources);
     check->images = json_new_object();
-    for (size_t i = 0; i < pod->container_count; i++)
-        if (pod->containers[i].spec_image)
-            json_set_str(check->images, pod->containers[i].name, pod->containers[i].spec_image);
+    EACH (container, pod->containers, pod->container_count)
+        if (container->spec_image)
+            json_set_str(check->images, container->name, container->spec_image);
     return check->images;
 }
 

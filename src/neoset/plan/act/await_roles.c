@@ -65,12 +65,10 @@ static void end_waits(struct plan *plan)
         return;
     if (!plan_role_problem(plan))
         plan_end_wait(plan, WAIT_PRIMARY, KUBE_NEOSET, plan->set->name);
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count)
         if (slot->pod && !slot->is_primary &&
             plan_find_wait(plan, WAIT_SWITCHOVER, KUBE_POD, slot->pod->name, 0, NULL))
             plan_end_wait(plan, WAIT_SWITCHOVER, KUBE_POD, slot->pod->name);
-    }
 }
 
 /* The first healthy pod that the partition allows and whose update has yet to begin, or NULL. */

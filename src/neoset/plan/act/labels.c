@@ -24,8 +24,7 @@ static void patch_labels(struct plan *plan, const struct slot *slot)
 
 void plan_restore_labels(struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         /* A pod that is being updated gets its labels with that update, and needs no patch of its own. */
         if (!slot_is_live(slot) || slot->updating_now || !slot->revision_name)
             continue;

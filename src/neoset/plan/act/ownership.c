@@ -49,10 +49,8 @@ static bool belongs_to_set(const struct plan *plan, const struct cached_revision
     if (str_starts_with(orphan->name, plan->set->name) && orphan->name[length] == '-' &&
         !strchr(orphan->name + length + 1, '-'))
         return true;
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].pod && str_equal(plan->slots[i].pod->revision, orphan->name))
-            return true;
-    return false;
+    return ANY(slot, plan->slots, plan->slot_count,
+               slot->pod && str_equal(slot->pod->revision, orphan->name));
 }
 
 static bool is_adoptable(const struct plan *plan, struct match *last, const struct cached_revision *orphan)
@@ -158,8 +156,7 @@ bool plan_ownership(struct plan *plan)
     struct match last = {0};
     bool revisions_are_ours = adopt_revisions(plan, &last);
     bool pods_are_ours = true;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot->pod || slot->pod->deleting)
             continue;
         if (slot->pod->owner_uid && !slot_is_ours(slot)) /* it has another controller */

@@ -9,11 +9,9 @@ enum { AHEAD_MAX = 4 };
 /* A pod on this node has the new images in its spec, so the kubelet pulls them anyway. */
 static bool is_updated_on(const struct plan *plan, const char *node)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count)
         if (slot->updated && slot_is_live(slot) && str_equal(slot->pod->node, node))
             return true;
-    }
     return false;
 }
 

@@ -34,8 +34,7 @@ static int rejected_forms(const struct refusal *refusal)
 static void add_workload_probes(const struct plan *plan, cJSON *pod)
 {
     CLEANUP_JSON cJSON *workload = body_parse(plan->update_revision->template_text);
-    cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_path(pod, "spec", "containers", NULL))
+    JSON_EACH_MUTABLE (container, json_get(pod, "spec", "containers"))
         helper_set_form(container, json_get(workload, "spec"), NULL, HELPER_PROBES);
 }
 

@@ -59,7 +59,7 @@ static void need_for_patch(const struct plan *plan, const struct cached_pod *pod
         const struct image_difference *change = &diff->images[i];
         const struct cached_container *container = cached_pod_container(pod, change->container);
         /* A patch of the image leaves the pod's own policy as it is. */
-        const cJSON *inits = json_path(diff->to, "spec", "initContainers", NULL);
+        const cJSON *inits = json_get(diff->to, "spec", "initContainers");
         enum pull_policy policy =
             container ? (enum pull_policy)container->pull_policy
                       : object_read_pull_policy(object_find_item(inits, "name", change->container));
@@ -146,8 +146,7 @@ char *prefetch_images_text(const struct prefetch_need *need)
 /* If an updated pod runs on the node, the images are there already. */
 static bool runs_on_node(const struct plan *plan, const char *node)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot_is_live(slot) || !slot->updated || !slot_is_verified(slot))
             continue;
         /* A new pod counts as verified from its creation, so only its readiness shows that it has pulled. */
@@ -160,12 +159,10 @@ static bool runs_on_node(const struct plan *plan, const char *node)
 
 bool prefetch_needs_registry(const struct prefetch_need *need)
 {
-    for (size_t i = 0; i < need->image_count; i++) {
-        const struct prefetch_image *image = &need->images[i];
+    EACH (image, need->images, need->image_count)
         if (image->policy == PULL_ALWAYS ||
             (image->policy == PULL_UNSAID && str_equal(spelling_default_pull_policy(image->image), "Always")))
             return true;
-    }
     return false;
 }
 

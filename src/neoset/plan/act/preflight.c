@@ -40,9 +40,9 @@ static bool is_replacement_pending(const struct plan *plan)
 static int64_t newest_pod_boot_us(const struct plan *plan)
 {
     int64_t newest_us = NEOSET_NEVER;
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].updated && plan->slots[i].seen)
-            newest_us = MAX(newest_us, plan->slots[i].seen->seen_boot_us);
+    EACH (slot, plan->slots, plan->slot_count)
+        if (slot->updated && slot->seen)
+            newest_us = MAX(newest_us, slot->seen->seen_boot_us);
     return newest_us;
 }
 

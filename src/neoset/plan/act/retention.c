@@ -121,8 +121,8 @@ static bool settle(struct plan *plan, const struct slot *slot, const struct cach
 bool plan_retain_claims(struct plan *plan, const struct slot *slot)
 {
     bool settled = true;
-    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
-        CLEANUP_FREE char *name = body_claim_name(plan->set, &plan->set->claim_templates[i], slot->ordinal);
+    EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
+        CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, slot->ordinal);
         const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
         settled = (!claim || settle(plan, slot, claim, true)) && settled;
     }

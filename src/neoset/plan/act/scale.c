@@ -16,11 +16,8 @@ static void delete_pod(struct plan *plan, const struct slot *slot)
 /* A hook of an update and one of a scale-down never run together, because both may move the primary. */
 static bool is_update_hook_running(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->next.hooks.count; i++)
-        if (plan->next.hooks.items[i].kind != HOOK_BEFORE_SCALE_DOWN &&
-            plan->next.hooks.items[i].state == HOOK_RUNNING)
-            return true;
-    return false;
+    return ANY(hook, plan->next.hooks.items, plan->next.hooks.count,
+               hook->kind != HOOK_BEFORE_SCALE_DOWN && hook->state == HOOK_RUNNING);
 }
 
 static bool is_its_turn(struct plan *plan, const struct slot *slot)

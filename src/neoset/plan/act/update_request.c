@@ -42,7 +42,7 @@ cJSON *plan_patch_body(const struct plan *plan, const struct slot *slot, const s
     CLEANUP_FREE char *text = in_place_state_print(state);
     cJSON *body = strlen(text) + STATE_KEY_ROOM <= STATE_TEXT_MAX ? body_update(diff, revision, state) : NULL;
     if (body)
-        body_restore_identity(json_path(body, "metadata", "labels", NULL), slot->pod);
+        body_restore_identity(json_get(body, "metadata", "labels"), slot->pod);
     in_place_state_free(state);
     return body;
 }

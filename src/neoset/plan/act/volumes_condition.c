@@ -148,10 +148,10 @@ static const char *unverified_text(const struct cached_claim *claim, const struc
 static void report_idle(const struct volumes *volumes, const char *progress)
 {
     struct plan *plan = volumes->plan;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        for (size_t k = 0; plan->slots[i].is_desired && k < plan->set->claim_template_count; k++) {
+    EACH (slot, plan->slots, plan->slot_count) {
+        for (size_t k = 0; slot->is_desired && k < plan->set->claim_template_count; k++) {
             const struct claim_template *template = &plan->set->claim_templates[k];
-            CLEANUP_FREE char *name = body_claim_name(plan->set, template, plan->slots[i].ordinal);
+            CLEANUP_FREE char *name = body_claim_name(plan->set, template, slot->ordinal);
             const char *text =
                 unverified_text(plan->snapshot->claim(plan->snapshot->context, name), template);
             if (text) {

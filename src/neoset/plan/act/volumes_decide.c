@@ -18,9 +18,9 @@ static cJSON *set_json(const struct cached_set *set)
     cJSON *object = named(set->name, &metadata);
     json_add_str(metadata, "namespace", set->namespace);
     cJSON *templates = json_add_array(json_add_object(object, "spec"), "volumeClaimTemplates");
-    for (size_t i = 0; i < set->claim_template_count; i++) {
+    EACH (claim_template, set->claim_templates, set->claim_template_count) {
         cJSON *template = NULL;
-        const char *text = set->claim_templates[i].text;
+        const char *text = claim_template->text;
         if (json_parse(text, strlen(text), &template, NULL) == 0)
             json_append_item(templates, template);
     }
@@ -52,16 +52,14 @@ static cJSON *claim_json(const struct cached_claim *claim)
 /* Our pods, with the PVCs that they use. */
 static void add_pods(const struct plan *plan, cJSON *pods)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot_is_ours(slot))
             continue;
         cJSON *metadata = NULL;
         cJSON *pod = named(slot->pod->name, &metadata);
         cJSON *all = json_add_array(json_add_object(pod, "spec"), "volumes");
-        for (size_t j = 0; j < plan->set->claim_template_count; j++) {
-            CLEANUP_FREE char *name =
-                body_claim_name(plan->set, &plan->set->claim_templates[j], slot->ordinal);
+        EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
+            CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, slot->ordinal);
             cJSON *volume = json_new_object();
             json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", name);
             json_append_item(all, volume);

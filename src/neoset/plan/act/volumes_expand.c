@@ -22,10 +22,8 @@ static bool waits_for_driver(const struct volumes *volumes)
 {
     struct plan *plan = volumes->plan;
     bool is_pending = false;
-    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
-        const struct claims *claims = &volumes->of[i];
+    EACH (claims, volumes->of, plan->set->claim_template_count)
         is_pending |= awaits_first_response(claims) && !claims->infeasible;
-    }
     struct neoset_wait_view view;
     bool is_open =
         plan_find_wait(plan, WAIT_EXPANSION, KUBE_NEOSET, plan->set->name, FIRST_RESPONSE_US, &view);
@@ -65,8 +63,8 @@ static bool has_open_step(const struct plan *plan, const char *claim)
 bool volumes_fit_quotas(struct plan *plan, const struct volume_items *items, char **ret_shortage)
 {
     /* An open step has passed this check, and the quotas may count it already. */
-    for (size_t i = 0; i < items->count; i++)
-        if (has_open_step(plan, items->items[i].name))
+    EACH (item, items->items, items->count)
+        if (has_open_step(plan, item->name))
             return true;
     /* For a single PVC, the API server's own check is enough. */
     if (items->count < 2)
@@ -115,8 +113,8 @@ void volumes_expand(struct volumes *volumes, const struct volume_items *items, b
  * of sql. If such a NeoSet exists, the PVC counts as ours only while we have the pod of its ordinal. */
 static bool is_unambiguous(const struct plan *plan, int ordinal)
 {
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].ordinal == ordinal && slot_is_ours(&plan->slots[i]))
+    EACH (slot, plan->slots, plan->slot_count)
+        if (slot->ordinal == ordinal && slot_is_ours(slot))
             return true;
     return plan->snapshot->rival_count == 0;
 }

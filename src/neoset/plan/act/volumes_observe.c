@@ -188,8 +188,7 @@ void volumes_accept_sizes(struct volumes *volumes)
     struct plan *plan = volumes->plan;
     plan->accepted_sizes = json_new_object();
     str_replace(&plan->earlier_sizes, plan->set->earlier_sizes);
-    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
-        struct claims *claims = &volumes->of[i];
+    EACH_MUTABLE (claims, volumes->of, plan->set->claim_template_count) {
         const char *size = claims->template->size;
         const char *before = claims->accepted;
         /* If a volume is below the accepted size, that expansion is unfinished and may be impossible. The
@@ -220,8 +219,8 @@ void volumes_accept_sizes(struct volumes *volumes)
 
 const struct cached_claim *volumes_first_infeasible(const struct volumes *volumes)
 {
-    for (size_t i = 0; i < volumes->plan->set->claim_template_count; i++)
-        if (volumes->of[i].infeasible)
-            return volumes->of[i].infeasible;
+    EACH (item, volumes->of, volumes->plan->set->claim_template_count)
+        if (item->infeasible)
+            return item->infeasible;
     return NULL;
 }

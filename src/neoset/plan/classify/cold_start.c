@@ -21,11 +21,9 @@ bool plan_update_has_failed(const struct plan *plan)
     if (str_equal(plan->next.cold_start, COLD_START_REFUSED)) /* it failed earlier */
         return true;
     bool has_failed = plan->refused || plan->pull_fails || plan->failure != FAILURE_NONE;
-    for (size_t i = 0; i < plan->next.hooks.count; i++) {
-        const struct hook_run *run = &plan->next.hooks.items[i];
+    EACH (run, plan->next.hooks.items, plan->next.hooks.count)
         has_failed |= hook_run_is_for_update(run) && hook_run_failures(run) > 0 &&
                       str_equal(run->revision, plan->next.update_revision);
-    }
     for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
         has_failed |= slot->updated && fails_on_own_image(slot);
     /* Without status.coldStart, nothing remembers a crash in the moments when the container runs, so restarts

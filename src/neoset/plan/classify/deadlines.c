@@ -259,10 +259,10 @@ static void track(struct plan *plan, struct slot *slot)
 void plan_deadlines(struct plan *plan)
 {
     plan_count_retries(plan);
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        if (!plan->slots[i].is_desired)
+    EACH_MUTABLE (slot, plan->slots, plan->slot_count) {
+        if (!slot->is_desired)
             continue;
-        track(plan, &plan->slots[i]);
-        plan_retry_rollback(plan, &plan->slots[i]);
+        track(plan, slot);
+        plan_retry_rollback(plan, slot);
     }
 }

@@ -58,9 +58,7 @@ void plan_departures(struct plan *plan)
     follow_start(plan);
     if (plan_runs_departure_hook(plan))
         enter_all(plan);
-    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
-        const struct hook_run *run = &plan->stored.hooks.items[i];
+    EACH (run, plan->stored.hooks.items, plan->stored.hooks.count)
         if (run->kind == HOOK_BEFORE_SCALE_DOWN && is_over(plan, plan_find_slot(plan, run->ordinal)))
             hook_runs_remove(&plan->next.hooks, run->ordinal, HOOK_BEFORE_SCALE_DOWN);
-    }
 }

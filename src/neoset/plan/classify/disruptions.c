@@ -70,8 +70,7 @@ bool slot_is_leaving_service(const struct slot *slot)
 void plan_count_disruptions(struct plan *plan)
 {
     struct disruptions *down = &plan->disruptions;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot->is_desired) {
             down->departing += is_departing(plan, slot) || is_being_removed(plan, slot);
             continue;

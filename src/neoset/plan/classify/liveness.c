@@ -24,12 +24,8 @@ static const struct cached_container *find_killed(struct plan *plan, const struc
 {
     if (!slot->updated || !slot_is_live(slot) || slot_is_verified(slot) || !slot->has_crashed)
         return NULL;
-    for (size_t i = 0; i < slot->pod->container_count; i++) {
-        const struct cached_container *container = &slot->pod->containers[i];
-        if (container->restarted_again && is_exposed(plan, container))
-            return container;
-    }
-    return NULL;
+    return FIND(container, slot->pod->containers, slot->pod->container_count,
+                container->restarted_again && is_exposed(plan, container));
 }
 
 static bool has_outdated_pod(const struct plan *plan)

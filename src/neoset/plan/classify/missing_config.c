@@ -46,12 +46,10 @@ static bool has_proof_in_status(const struct plan *plan, struct slot *slot)
 static bool has_proof_in_events(const struct plan *plan, struct slot *slot,
                                 const struct pod_warnings *warnings)
 {
-    for (size_t i = 0; i < warnings->count; i++) {
-        const struct pod_warning *warning = &warnings->items[i];
+    EACH (warning, warnings->items, warnings->count)
         if (str_equal(warning->reason, "FailedMount") && warning->last_us >= slot->pod->ready_changed_us &&
             note_proof(plan, slot, warning->missing))
             return true;
-    }
     return false;
 }
 
@@ -73,11 +71,7 @@ static bool template_drops_config(const struct plan *plan, const struct slot *sl
 {
     CLEANUP_JSON cJSON *needed = template_required_config(slot->revision->template_text);
     CLEANUP_JSON cJSON *kept = template_required_config(plan->update_revision->template_text);
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, needed)
-        if (!json_has_str(kept, name->valuestring))
-            return true;
-    return false;
+    return JSON_ANY(name, needed, !json_has_str(kept, name->valuestring));
 }
 
 /* Sets missing_config, and returns whether that is certain enough to act on. */

@@ -28,8 +28,7 @@ static const struct cached_revision *find_current(const struct plan *plan)
  * still shows what its ordinal ran. */
 static const struct cached_revision *lowest_revision(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot->revision)
             continue;
         if (slot_is_ours(slot) || (slot->pod->deleting && slot->revision->owner_uid))
@@ -46,8 +45,7 @@ static const struct cached_revision *held_revision(const struct plan *plan)
         return NULL;
     const struct cached_revision *first = NULL;
     int count = 0;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot->is_desired || !slot_is_ours(slot) || !slot->revision)
             continue;
         if (str_equal(slot->revision->template_digest, plan->set->template_digest))
@@ -76,8 +74,7 @@ static const struct cached_revision *guess_current(const struct plan *plan)
  * to the current revision. */
 static void select_from_earlier_rollout(struct plan *plan, const struct cached_revision *current)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot_is_ours(slot))
             continue;
         bool is_newer = slot->revision && slot->revision->number > current->number &&
@@ -188,9 +185,9 @@ static void end_cold_start(struct plan *plan)
         if (!slot_is_available(plan->order[i]) && (all_are_held || !plan_is_held_back(plan, plan->order[i])))
             return;
     next->current_was_available = true;
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (slot_is_ours(&plan->slots[i]) && !slot_has_revision(&plan->slots[i], next->current_revision))
-            plan_select(plan, &plan->slots[i]);
+    EACH (slot, plan->slots, plan->slot_count)
+        if (slot_is_ours(slot) && !slot_has_revision(slot, next->current_revision))
+            plan_select(plan, slot);
 }
 
 /* A new revision starts with one canary pod, a rollback with a whole batch, and a new NeoSet with all. */
@@ -211,9 +208,9 @@ static void start_if_template_changed(struct plan *plan)
         str_equal(next->update_revision, plan->template_revision->name))
         return;
     plan_deselect_untouched(plan);
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (slot_is_live(&plan->slots[i]) && plan->slots[i].pod->ready == IS_TRUE)
-            ordinals_remove(&next->gated, plan->slots[i].ordinal);
+    EACH (slot, plan->slots, plan->slot_count)
+        if (slot_is_live(slot) && slot->pod->ready == IS_TRUE)
+            ordinals_remove(&next->gated, slot->ordinal);
     /* A NeoSet that gets a template while it is stopped starts like a new one, without a canary. Its files
      * may have been upgraded offline. */
     if (is_stopped(plan))
@@ -239,8 +236,7 @@ static void start_if_template_changed(struct plan *plan)
 /* A pod that came back on another revision, because partition was raised, is no longer done. */
 static void note_done(struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot->is_desired || !slot_is_ours(slot))
             continue;
         if (!slot_has_revision(slot, plan->next.update_revision))
@@ -287,8 +283,7 @@ static void delay_done(struct plan *plan)
     if (plan_is_advancing(plan))
         return;
     int64_t until_us = INT64_MAX;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!ordinals_has(&next->done, slot->ordinal) || ordinals_has(&stored->done, slot->ordinal))
             continue;
         /* A pod without the gate is recorded at once, because a restarted controller might be unable to

@@ -5,8 +5,7 @@
 
 void plan_track_resizes(struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         /* A kubelet that never reports a CPU limit gives no sign that the resize is done; only the wait's
          * time does. So the wait stays open until the pod is patched. */
         if (slot->resize.state == RESIZE_VERIFIED && slot->resize.lacks_only_cpu_limit)

@@ -120,8 +120,7 @@ static bool is_returning(struct plan *plan, const struct slot *slot, bool waits_
 void plan_count_retries(struct plan *plan)
 {
     bool waits = false;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        struct slot *slot = &plan->slots[i];
+    EACH_MUTABLE (slot, plan->slots, plan->slot_count) {
         slot->is_retried = slot->is_desired && is_returning(plan, slot, waits);
         plan->retried += slot->is_retried;
         waits |= plan->spec->management == NEOSET_ORDERED_READY && slot->is_desired && !slot_is_serving(slot);

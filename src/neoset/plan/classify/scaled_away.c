@@ -13,8 +13,8 @@ static bool has_pod(const struct plan *plan, int ordinal)
 
 static bool has_data(const struct plan *plan, int ordinal)
 {
-    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
-        CLEANUP_FREE char *name = body_claim_name(plan->set, &plan->set->claim_templates[i], ordinal);
+    EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
+        CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, ordinal);
         const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
         if (claim && !claim->deleting && !claim->is_owned_by_its_pod)
             return true;

@@ -21,8 +21,8 @@ static const struct slot *find_outdated(const struct plan *plan)
 static cJSON *images_left(const struct plan *plan, const struct slot *slot)
 {
     cJSON *left = json_new_object();
-    const cJSON *images = slot && slot->revision ? slot->revision->images : NULL, *image = NULL;
-    cJSON_ArrayForEach (image, images) {
+    const cJSON *images = slot && slot->revision ? slot->revision->images : NULL;
+    JSON_EACH (image, images) {
         const char *next = json_str(plan->update_revision->images, image->string);
         if (next && !str_equal(next, image->valuestring))
             json_add_str(left, image->string, image->valuestring);
@@ -45,8 +45,7 @@ static void read_peers(const struct plan *plan, struct peer peers[static ORDER_M
                                .shared = plan->next.shared_changes,
                                .boot_us = plan->snapshot->boot_us,
                                .wall_us = plan->snapshot->wall_us};
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, plan->set->group) {
+    JSON_EACH (name, plan->set->group) {
         if (str_equal(name->valuestring, plan->set->name))
             ret->own = ret->count;
         peers[ret->count] = (struct peer){.name = name->valuestring};

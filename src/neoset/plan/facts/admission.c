@@ -18,12 +18,10 @@ char *plan_admission_key(const struct plan *plan, const struct cached_revision *
 /* A pod that runs exactly its revision's images shows that admission does not rewrite images. */
 static bool has_pod_with_template_images(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count)
         if (slot_is_live(slot) && slot->revision &&
             !cached_pod_find_other_image(slot->pod, slot->revision->images))
             return true;
-    }
     return false;
 }
 

@@ -77,8 +77,8 @@ bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot
 
 bool plan_has_extra_pods(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (!plan->slots[i].is_desired && (slot_is_ours(&plan->slots[i]) || !plan->slots[i].pod))
+    EACH (slot, plan->slots, plan->slot_count)
+        if (!slot->is_desired && (slot_is_ours(slot) || !slot->pod))
             return true;
     return false;
 }

@@ -33,12 +33,8 @@ char *hook_pod_obstacle(const struct cached_pod *pod)
 
 const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod)
 {
-    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
-        const struct hook_run *run = &plan->stored.hooks.items[i];
-        if (str_equal(run->pod, pod->name) || str_equal(run->failed_pod, pod->name))
-            return run;
-    }
-    return NULL;
+    return FIND(run, plan->stored.hooks.items, plan->stored.hooks.count,
+                str_equal(run->pod, pod->name) || str_equal(run->failed_pod, pod->name));
 }
 
 static bool is_running(const struct hook_run *run, const struct cached_pod *pod)

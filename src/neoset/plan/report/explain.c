@@ -160,8 +160,8 @@ static char *describe_hold(struct plan *plan, const struct slot *slot, enum mess
                          "majority, raise maxUnavailable or run %s.",
                          slot->pod->name, advice);
     }
-    bool awaits_hook = plan_is_rolling_back(plan) && (str_equal(plan->reason, NEOSET_RUNNING_HOOK) ||
-                                                      str_equal(plan->reason, NEOSET_HOOK_FAILED));
+    bool awaits_hook =
+        plan_is_rolling_back(plan) && (IS_ONE_OF(plan->reason, NEOSET_RUNNING_HOOK, NEOSET_HOOK_FAILED));
     return awaits_hook ? xasprintf("the rollback of %s waits for that hook.", slot->pod->name) : NULL;
 }
 
@@ -234,8 +234,7 @@ void explain_stopped(struct plan *plan)
 /* Pods that fail outside a rollout, or after they were done. */
 void explain_failing_pods(struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot->is_desired || !slot_is_live(slot))
             continue;
         if (slot->pod->unschedulable && !slot_is_failing(slot)) {

@@ -37,8 +37,7 @@ void explain_lost_nodes(struct plan *plan)
     const struct slot *first = NULL;
     int others = 0;
     bool is_blocked = false;
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot_lost_node(slot))
             continue;
         others += first != NULL;

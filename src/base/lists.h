@@ -1,9 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What every stage does with its arrays, hash tables, and lists of words or arguments. */
+ * Loops and searches over arrays, hash tables, and lists of words or arguments. */
 #pragma once
 
 #include "base/alloc.h"
+
+/* A loop that declares `item`, which points to each item in turn. The count may change in it, but the array
+ * may not move. */
+#define EACH(item, items, count) EACH_OF_TYPE(const typeof(*(items)), item, items, count)
+#define EACH_MUTABLE(item, items, count) EACH_OF_TYPE(typeof(*(items)), item, items, count)
+#define EACH_OF_TYPE(type, item, items, count)                                                               \
+    for (type *item = (items), *const item##_first_ = item; item < item##_first_ + (count);                  \
+         ENSURE(item##_first_ == (items)), item++)
+
+/* The first item for which the condition holds, or NULL. */
+#define FIND(item, items, count, condition)                                                                  \
+    FIRST_OF(const typeof(*(items)), item, EACH (item, items, count), condition)
+#define ANY(item, items, count, condition) (FIND(item, items, count, condition) != NULL)
+#define FIRST_OF(type, item, loop, condition)                                                                \
+    ({                                                                                                       \
+        type *item##_found_ = NULL;                                                                          \
+        loop if (condition)                                                                                  \
+        {                                                                                                    \
+            item##_found_ = item;                                                                            \
+            break;                                                                                           \
+        }                                                                                                    \
+        item##_found_;                                                                                       \
+    })
 
 /* Keeps the items for which the condition holds, in their order. In the condition, `item` points to each. */
 #define KEEP_IF(items, count, item, condition)                                                               \
@@ -49,8 +72,8 @@
     } while (0)
 
 /* The text may be NULL. */
-#define IS_ONE_OF(text, ...) is_listed((text), (const char *const[]){__VA_ARGS__, NULL})
-static inline bool is_listed(const char *text, const char *const *list)
+#define IS_ONE_OF(text, ...) str_is_listed((text), (const char *const[]){__VA_ARGS__, NULL})
+static inline bool str_is_listed(const char *text, const char *const *list)
 {
     while (*list && !str_equal(text, *list))
         list++;
