@@ -130,7 +130,8 @@ static void a_pod_that_is_ready_and_not_proven_is_waited_for(void **state)
         const char *done, *waits_for, *next;
     } table[] = {
         {",'doneOrdinals':[2,1]", "", "kubectl patch neo/mysql -n prod"},
-        {",'doneOrdinals':[2]", "ready, but not yet for long enough to count as available",
+        {",'doneOrdinals':[2]",
+         "ready, but has crashed before, so it must stay ready for 20 s to count as available",
          "neosetctl status mysql -n prod"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {

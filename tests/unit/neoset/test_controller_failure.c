@@ -175,7 +175,7 @@ static void a_crash_loop_says_the_same_in_each_of_its_rounds(void **state)
     /* It is over when a run is longer. */
     behave(scene, PODS_PATH "/mysql-2", "ok");
     pass(scene, 340 * US_PER_S);
-    assert_says(scene, "mysql-2 is ready, but not yet for long enough to count as available");
+    assert_says(scene, "mysql-2 is ready, but has crashed before, so it must stay ready for 300 s");
     wait_for(scene, "Completed", "mysql:8.1", 3, 600 * US_PER_S);
 }
 

@@ -297,7 +297,8 @@ SCENARIO(a_failover_between_the_digest_and_the_backup_goes_on)
 static void assert_is_refused(const char *names)
 {
     assert_string_equal(summary(), "Stalled");
-    assert_contains(message_of("Stalled"), TEXT("would generate new values for %s. To keep them", names));
+    assert_contains(message_of("Stalled"),
+                    TEXT("would generate new values for %s. To keep the present ones", names));
 }
 
 SCENARIO(new_values_replace_no_password_until_its_secret_is_deleted)
