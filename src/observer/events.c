@@ -213,11 +213,11 @@ static bool has_news(const cJSON *items, const cJSON *noted_items, int64_t lag_u
         HISTORY_REASON, MEMBER_PROBE, HISTORY_CONTAINER, MEMBER_MISSING, MEMBER_DRIVER, MEMBER_BY, NULL};
     static const char *const phrase[] = {MEMBER_PHRASE, NULL};
     JSON_EACH (item, items) {
-        const cJSON *noted = find_alike(noted_items, item, kind), *causes = json_get(item, MEMBER_CAUSES);
+        const cJSON *noted = find_alike(noted_items, item, kind);
         if (!noted || json_int64_or(item, MEMBER_COUNT, 0) / 2 >= json_int64_or(noted, MEMBER_COUNT, 0) ||
             json_int64_or(item, MEMBER_LAST_US, 0) - lag_us > json_int64_or(noted, MEMBER_LAST_US, 0))
             return true;
-        JSON_EACH (cause, causes)
+        JSON_EACH (cause, json_get(item, MEMBER_CAUSES))
             if (!find_alike(json_get(noted, MEMBER_CAUSES), cause, phrase))
                 return true;
     }
@@ -257,11 +257,9 @@ static void note_deletion(const struct observer *observer, const struct subject 
                           const struct event_reader *reader, const cJSON *list)
 {
     CLEANUP_FREE char *pod = xasprintf("%s-%d", member->workload->name, member->ordinal);
-    const cJSON *events = json_get(list, "items"), *event = NULL;
-    cJSON_ArrayForEach (event, events)
-        if (event_proves_deletion(event, pod, reader->deleted_us))
-            break;
-    if (!event || !observer_may_note(observer))
+    bool is_proven =
+        JSON_ANY(event, json_get(list, "items"), event_proves_deletion(event, pod, reader->deleted_us));
+    if (!is_proven || !observer_may_note(observer))
         return;
     CLEANUP_JSON cJSON *detail =
         json_make("{%s: %s, %s: %jd, %s: %s}", MEMBER_UID, reader->uid, MEMBER_DELETED_US, reader->deleted_us,

@@ -7,6 +7,7 @@
 #include "kube/pod.h"
 #include "observer/internal.h"
 #include "observer/log_fetch.h"
+#include "observer/state.h"
 
 #include <stdio.h>
 #include <utlist.h>
@@ -198,12 +199,6 @@ static void fetch_due(void *context)
 
 /* --- containers ----------------------------------------------------------------------------------------- */
 
-static int64_t time_of(const cJSON *object, const char *key)
-{
-    int64_t at_us = 0;
-    return time_parse_rfc3339(json_str(object, key) ?: "", &at_us, NULL) == 0 ? at_us : 0;
-}
-
 static struct container *need_container(struct log_keeper *keeper, const struct workload *workload,
                                         const cJSON *pod, const char *name)
 {
@@ -230,12 +225,11 @@ static void follow_spec(struct container *container, const cJSON *pod, const cJS
 {
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     buf_add_text(&text, json_str(spec, "image") ?: "");
-    const cJSON *policies = json_get(spec, "resizePolicy");
-    JSON_EACH (policy, policies) {
+    JSON_EACH (policy, json_get(spec, "resizePolicy")) {
         const char *resource = json_str(policy, "resourceName");
         if (resource && str_equal(json_str(policy, "restartPolicy"), "RestartContainer"))
-            buf_addf(&text, " %s %s", json_path_str(spec, "resources", "requests", resource, NULL) ?: "",
-                     json_path_str(spec, "resources", "limits", resource, NULL) ?: "");
+            buf_addf(&text, " %s %s", json_str(spec, "resources", "requests", resource) ?: "",
+                     json_str(spec, "resources", "limits", resource) ?: "");
     }
     if (str_equal(container->spec, buf_text(&text)) && container->is_deleting == kube_object_is_deleting(pod))
         return;
@@ -251,10 +245,10 @@ static bool was_asked(const struct container *container, const cJSON *pod, const
     /* Of an update in place that we did not see, only the readiness gate that opened after it remains. */
     const cJSON *gate = kube_object_condition(pod, STEP_GATE_CONDITION);
     if (is_found && str_equal(json_str(gate, "status"), "True") &&
-        time_of(gate, "lastTransitionTime") >= container->exit_us)
+        state_read_time(gate, "lastTransitionTime") >= container->exit_us)
         return true;
-    return container->is_deleting ||
-           (container->asked_started_us && container->asked_started_us == time_of(ended, "startedAt"));
+    return container->is_deleting || (container->asked_started_us &&
+                                      container->asked_started_us == state_read_time(ended, "startedAt"));
 }
 
 static void follow_container(struct container *container, const cJSON *pod, const cJSON *spec,
@@ -267,26 +261,26 @@ static void follow_container(struct container *container, const cJSON *pod, cons
     if (container->is_ready && now_us - container->ready_boot_us >= RECOVERED_US)
         container->exits = container->downs = (struct backoff){0};
 
-    const cJSON *current = kube_container_terminated(status);
-    const cJSON *ended = current ?: kube_container_previous_exit(status);
+    const cJSON *ended = kube_container_latest_exit(status);
     int64_t restarts = json_int64_or(status, "restartCount", 0);
     bool has_restarted = restarts != container->restarts;
     /* A request cannot name a run, so the response may now be about the next one. */
     if (has_restarted)
         log_fetch_distrust(container->fetch);
     container->restarts = restarts;
-    container->is_exit_previous = !current;
-    if (time_of(ended, "finishedAt") != container->exit_us) {
+    container->is_exit_previous = !kube_container_terminated(status);
+    if (state_read_time(ended, "finishedAt") != container->exit_us) {
         bool has_completed = is_init && !str_equal(json_str(spec, "restartPolicy"), "Always") &&
                              json_int64_or(ended, "exitCode", 0) == 0;
-        container->exit_us = time_of(ended, "finishedAt");
+        container->exit_us = state_read_time(ended, "finishedAt");
         container->wants_exit = container->exit_us > env_wall_us(env) - KEPT_LOG_AGE_MAX_US &&
                                 !has_completed && !was_asked(container, pod, ended, is_found);
     }
 
-    container->started_us = time_of(kube_container_running(status), "startedAt");
-    int64_t since_us = MAX(container->started_us,
-                           time_of(kube_object_condition(pod, "ContainersReady"), "lastTransitionTime"));
+    container->started_us = state_read_time(kube_container_running(status), "startedAt");
+    int64_t since_us =
+        MAX(container->started_us,
+            state_read_time(kube_object_condition(pod, "ContainersReady"), "lastTransitionTime"));
     if (!container->is_down || has_restarted)
         container->down_boot_us = now_us - (is_found ? MAX(0, env_wall_us(env) - since_us) : 0);
     if (!container->is_ready || has_restarted)
@@ -300,9 +294,8 @@ static void follow_container(struct container *container, const cJSON *pod, cons
 static void follow_containers(struct log_keeper *keeper, const struct workload *workload, const cJSON *pod,
                               bool is_init)
 {
-    const cJSON *specs = json_path(pod, "spec", is_init ? "initContainers" : "containers", NULL);
-    const cJSON *statuses =
-        json_path(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses", NULL);
+    const cJSON *specs = json_get(pod, "spec", is_init ? "initContainers" : "containers");
+    const cJSON *statuses = json_get(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses");
     /* logs_follow() finds a pod's containers in its state, which lists only so many. */
     if (cJSON_GetArraySize(json_get(pod, "spec", "containers")) > CONTAINERS_MAX ||
         cJSON_GetArraySize(specs) > CONTAINERS_MAX)
@@ -326,8 +319,7 @@ void logs_follow(struct log_keeper *keeper, const struct subject *member, const 
     const char *old_uid = json_str(before, MEMBER_UID);
     if (!old_uid || str_equal(old_uid, kube_object_uid(pod)))
         return;
-    const cJSON *old_containers = json_get(before, MEMBER_CONTAINERS);
-    JSON_EACH (each, old_containers) {
+    JSON_EACH (each, json_get(before, MEMBER_CONTAINERS)) {
         CLEANUP_FREE char *key = xasprintf("%s/%s", old_uid, json_str(each, MEMBER_NAME) ?: "");
         struct container *container = find_key(keeper, key);
         if (!container)

@@ -6,12 +6,22 @@
 
 #define UNTOLERATED "node(s) had untolerated taint"
 
-static const char *first_in(const char *message, const char *const *known, size_t count)
+/* search is strstr or strcasestr. */
+static const char *first_in(const char *message, const char *const *known, size_t count,
+                            typeof(strstr) *search)
 {
-    for (size_t i = 0; i < count; i++)
-        if (strstr(message, known[i]))
-            return known[i];
+    EACH (phrase, known, count)
+        if (search(message, *phrase))
+            return *phrase;
     return NULL;
+}
+
+const char *message_exit_phrase(const char *message)
+{
+    static const char *const known[] = {
+        "no space left on device", "disk quota exceeded", "read-only file system", "input/output error",
+        "too many open files",     "exec format error",   "permission denied"};
+    return message ? first_in(message, known, ARRAY_SIZE(known), strcasestr) : NULL;
 }
 
 const char *message_failed_probe(const char *message)
@@ -39,7 +49,7 @@ static const char *scheduler_phrase(const char *message)
                                         "topology spread constraints",
                                         "node affinity",
                                         "untolerated taint"};
-    return first_in(message, known, ARRAY_SIZE(known));
+    return first_in(message, known, ARRAY_SIZE(known), strstr);
 }
 
 static const char *pull_phrase(const char *message)
@@ -71,9 +81,9 @@ const char *message_evictor(const char *reason, const char *message)
         {"Disrupted", "Deleting the pod to accommodate the terminationTime ", "Karpenter"},
         {"EvictedByVPA", "Pod was evicted by VPA ", "Vertical Pod Autoscaler"},
     };
-    EACH (item, known, ARRAY_SIZE(known))
-        if (str_equal(reason, item->reason) && str_starts_with(message, item->prefix))
-            return item->component;
+    EACH (evictor, known, ARRAY_SIZE(known))
+        if (str_equal(reason, evictor->reason) && str_starts_with(message, evictor->prefix))
+            return evictor->component;
     /* Its reason is the name of a plugin. */
     return str_ends_with(message, " node by sigs.k8s.io/descheduler") ? "descheduler" : NULL;
 }
@@ -131,10 +141,7 @@ static const char *volume_cause(const char *message)
                                         "timed out waiting for external-attacher",
                                         "timed out waiting for the condition",
                                         "context deadline exceeded"};
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-        if (strcasestr(message, known[i]))
-            return known[i];
-    return NULL;
+    return first_in(message, known, ARRAY_SIZE(known), strcasestr);
 }
 
 static const char *eviction_cause(const char *message)
@@ -150,7 +157,7 @@ static const char *eviction_cause(const char *message)
                                         "ephemeral local storage usage exceeds the total limit"};
     if (str_starts_with(message, "Usage of EmptyDir volume "))
         return "emptyDir usage exceeds its limit";
-    return first_in(message, known, ARRAY_SIZE(known));
+    return first_in(message, known, ARRAY_SIZE(known), strstr);
 }
 
 bool message_is_of_volume(const char *reason)

@@ -18,6 +18,8 @@ const char *message_phrase(const char *reason, const char *message);
 bool message_is_of_volume(const char *reason);
 /* Why a volume failed, or why the kubelet evicted the pod. It also reads a pod's status. */
 const char *message_cause(const char *reason, const char *message);
+/* Of a container's termination message, which may be NULL. That can be the end of a log. */
+const char *message_exit_phrase(const char *message);
 /* Unlike the others, this points into the message: at "NAME/csi.sock..." if the kubelet dialed a driver. */
 const char *message_driver_socket(const char *message);
 

@@ -33,7 +33,7 @@ cJSON *sample_state(const struct sample *sample)
 
 static struct sample *current(const struct series *series)
 {
-    struct sample *sample = series->pending ? series->pending : series->noted;
+    struct sample *sample = series->pending ?: series->noted;
     while (sample && sample->next)
         sample = sample->next;
     return sample;

@@ -10,6 +10,7 @@
 #include "kube/kubelet_reason.h"
 #include "kube/object.h"
 #include "kube/pod.h"
+#include "kube/spec_lists.h"
 #include "observer/messages.h"
 #include "observer/warnings.h"
 
@@ -19,7 +20,7 @@ static void add_text(cJSON *state, const char *key, const char *text)
 {
     CLEANUP_FREE char *cut = text && strlen(text) > TEXT_MAX ? utf8_cut(text, TEXT_MAX) : NULL;
     if (text && *text)
-        json_add_str(state, key, cut ? cut : text);
+        json_add_str(state, key, cut ?: text);
 }
 
 static void add_number(cJSON *state, const char *key, int64_t number)
@@ -34,8 +35,9 @@ static void add_flag(cJSON *state, const char *key, bool is_set)
         json_add_bool(state, key, true);
 }
 
-static int64_t time_of(const char *text)
+int64_t state_read_time(const cJSON *object, const char *key)
 {
+    const char *text = json_str(object, key);
     int64_t at_us = 0;
     return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
 }
@@ -56,18 +58,6 @@ static cJSON *state_of_object(const cJSON *object, bool has_creation)
     return state;
 }
 
-/* A termination message can be the end of a log, so none of its own text is kept. */
-static const char *exit_phrase(const char *message)
-{
-    static const char *const known[] = {
-        "no space left on device", "disk quota exceeded", "read-only file system", "input/output error",
-        "too many open files",     "exec format error",   "permission denied"};
-    for (size_t i = 0; message && i < ARRAY_SIZE(known); i++)
-        if (strcasestr(message, known[i]))
-            return known[i];
-    return NULL;
-}
-
 static void add_status(cJSON *container, const cJSON *status, bool is_init)
 {
     const cJSON *waiting = kube_container_waiting(status);
@@ -86,22 +76,21 @@ static void add_status(cJSON *container, const cJSON *status, bool is_init)
     cJSON *last_exit = json_add_object(container, MEMBER_EXIT);
     json_add_int64(last_exit, MEMBER_CODE, code);
     add_text(last_exit, HISTORY_REASON, kubelet_reason_known(json_str(ended, "reason")));
-    add_text(last_exit, MEMBER_PHRASE, exit_phrase(json_str(ended, "message")));
-    add_number(last_exit, MEMBER_STARTED_US, time_of(json_str(ended, "startedAt")));
-    add_number(last_exit, MEMBER_FINISHED_US, time_of(json_str(ended, "finishedAt")));
+    add_text(last_exit, MEMBER_PHRASE, message_exit_phrase(json_str(ended, "message")));
+    add_number(last_exit, MEMBER_STARTED_US, state_read_time(ended, "startedAt"));
+    add_number(last_exit, MEMBER_FINISHED_US, state_read_time(ended, "finishedAt"));
 }
 
 /* A change of this text tells a reader that the next exit was asked for. Most containers have none. */
 static void add_restart_size(cJSON *container, const cJSON *spec)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(TEXT_MAX);
-    const cJSON *policies = json_get(spec, "resizePolicy");
-    JSON_EACH (policy, policies) {
+    JSON_EACH (policy, json_get(spec, "resizePolicy")) {
         const char *name = json_str(policy, "resourceName");
         if (name && str_equal(json_str(policy, "restartPolicy"), "RestartContainer"))
             buf_addf(&text, "%s%s=%s/%s", text.length ? "," : "", name,
-                     json_path_str(spec, "resources", "requests", name, NULL) ?: "",
-                     json_path_str(spec, "resources", "limits", name, NULL) ?: "");
+                     json_str(spec, "resources", "requests", name) ?: "",
+                     json_str(spec, "resources", "limits", name) ?: "");
     }
     add_text(container, MEMBER_RESTART_SIZE, buf_text(&text));
 }
@@ -109,11 +98,8 @@ static void add_restart_size(cJSON *container, const cJSON *spec)
 static void add_containers(cJSON *containers, const cJSON *pod, bool is_init)
 {
     const char *default_name = kube_object_annotation(pod, "kubectl.kubernetes.io/default-container");
-    const cJSON *specs = json_path(pod, "spec", is_init ? "initContainers" : "containers", NULL);
-    const cJSON *statuses =
-        json_path(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses", NULL);
-    const cJSON *status = NULL;
-    JSON_EACH (spec, specs) {
+    const cJSON *statuses = json_get(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses");
+    JSON_EACH (spec, json_get(pod, "spec", is_init ? "initContainers" : "containers")) {
         if (cJSON_GetArraySize(containers) == CONTAINERS_MAX)
             return;
         const char *name = json_str(spec, "name");
@@ -123,10 +109,8 @@ static void add_containers(cJSON *containers, const cJSON *pod, bool is_init)
         add_text(container, MEMBER_IMAGE, image);
         add_flag(container, MEMBER_INIT, is_init);
         add_restart_size(container, spec);
-        cJSON_ArrayForEach (status, statuses)
-            if (str_equal(json_str(status, "name"), name))
-                break;
-        add_status(container, status, is_init);
+        add_status(container, JSON_FIND(status, statuses, str_equal(json_str(status, "name"), name)),
+                   is_init);
         if (!is_init && str_equal(name, default_name))
             cJSON_InsertItemInArray(containers, 0, container);
         else
@@ -136,13 +120,9 @@ static void add_containers(cJSON *containers, const cJSON *pod, bool is_init)
 
 int64_t state_last_start_us(const cJSON *pod)
 {
-    static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
     int64_t last_us = 0;
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        const cJSON *statuses = json_get(pod, "status", lists[i]);
-        JSON_EACH (status, statuses)
-            last_us = MAX(last_us, time_of(json_str(kube_container_running(status), "startedAt")));
-    }
+    EACH_CONTAINER_STATUS (status, pod)
+        last_us = MAX(last_us, state_read_time(kube_container_running(status), "startedAt"));
     return last_us;
 }
 
@@ -162,7 +142,7 @@ bool state_pod_is_forced(const cJSON *pod)
     const char *phase = json_str(pod, "status", "phase");
     return json_int64_or(json_get(pod, "metadata"), "deletionGracePeriodSeconds", -1) == 0 &&
            count_of(spec, "terminationGracePeriodSeconds") > 0 && json_str(spec, "nodeName") &&
-           (IS_ONE_OF(phase, "Running", "Pending"));
+           IS_ONE_OF(phase, "Running", "Pending");
 }
 
 cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
@@ -177,7 +157,7 @@ cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
     add_text(state, HISTORY_NODE, json_str(pod, "spec", "nodeName"));
     add_flag(state, MEMBER_READY, kube_object_condition_is_true(pod, "Ready"));
     add_number(state, MEMBER_READY_US,
-               time_of(json_str(kube_object_condition(pod, "Ready"), "lastTransitionTime")));
+               state_read_time(kube_object_condition(pod, "Ready"), "lastTransitionTime"));
     add_text(state, HISTORY_REASON, kube_pod_reason(pod));
     const cJSON *status = json_get(pod, "status");
     const char *cause = message_cause(json_str(status, "reason"), json_str(status, "message") ?: "");
@@ -189,7 +169,7 @@ cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
     const char *phase = json_str(status, "phase");
     add_flag(state, MEMBER_ENDED,
              kube_object_is_deleting(pod) ? is_same && json_get(before, MEMBER_ENDED)
-                                          : str_equal(phase, "Succeeded") || str_equal(phase, "Failed"));
+                                          : IS_ONE_OF(phase, "Succeeded", "Failed"));
     cJSON *containers = json_add_array(state, MEMBER_CONTAINERS);
     add_containers(containers, pod, false);
     add_containers(containers, pod, true);
@@ -229,8 +209,7 @@ cJSON *state_of_workload(const cJSON *workload, const cJSON *before)
     add_flag(state, MEMBER_ON_DELETE, str_equal(json_str(spec, "updateStrategy", "type"), "OnDelete"));
     const char *when_scaled = json_str(spec, "persistentVolumeClaimRetentionPolicy", "whenScaled");
     add_flag(state, MEMBER_SCALE_DELETES, str_equal(when_scaled, "Delete"));
-    const cJSON *templates = json_get(spec, "volumeClaimTemplates");
-    JSON_EACH (template, templates)
+    JSON_EACH (template, kube_claim_templates(workload))
         if (kube_object_name(template))
             json_append_str(json_get(state, MEMBER_CLAIMS) ?: json_add_array(state, MEMBER_CLAIMS),
                             kube_object_name(template));
@@ -247,11 +226,6 @@ cJSON *state_of_deleted_workload(const cJSON *before)
 }
 
 /* --- questions ------------------------------------------------------------------------------------------ */
-
-static const cJSON *first_child(const cJSON *node)
-{
-    return node ? node->child : NULL;
-}
 
 static bool is_equal(const cJSON *a, const cJSON *b)
 {
@@ -270,13 +244,13 @@ bool state_serves(const cJSON *state)
 
 bool state_is_creating(const cJSON *state)
 {
-    return is_creating(json_str(first_child(json_get(state, MEMBER_CONTAINERS)), MEMBER_WAITING));
+    return is_creating(json_str(json_first(json_get(state, MEMBER_CONTAINERS)), MEMBER_WAITING));
 }
 
 int64_t state_restarts(const cJSON *state)
 {
     int64_t restarts = 0;
-    for (const cJSON *each = first_child(json_get(state, MEMBER_CONTAINERS)); each; each = each->next)
+    JSON_EACH (each, json_get(state, MEMBER_CONTAINERS))
         restarts += count_of(each, MEMBER_RESTARTS);
     return restarts;
 }
@@ -286,15 +260,15 @@ int64_t state_newest_us(const cJSON *state)
     int64_t newest_us = 0;
     if (state && state->string && json_node_int64(state, &newest_us))
         return str_ends_with(state->string, "_us") ? newest_us : 0;
-    for (const cJSON *each = first_child(state); each; each = each->next)
+    JSON_EACH (each, state)
         newest_us = MAX(newest_us, state_newest_us(each));
     return newest_us;
 }
 
 bool state_images_differ(const cJSON *before, const cJSON *after)
 {
-    const cJSON *a = first_child(json_get(before, MEMBER_CONTAINERS));
-    const cJSON *b = first_child(json_get(after, MEMBER_CONTAINERS));
+    const cJSON *a = json_first(json_get(before, MEMBER_CONTAINERS));
+    const cJSON *b = json_first(json_get(after, MEMBER_CONTAINERS));
     for (; a && b; a = a->next, b = b->next)
         if (!str_equal(json_str(a, MEMBER_IMAGE), json_str(b, MEMBER_IMAGE)))
             return true;

@@ -15,6 +15,8 @@ cJSON *state_of_workload(const cJSON *workload, const cJSON *before);
 cJSON *state_of_deleted_workload(const cJSON *before);
 /* Call once a member's state is otherwise complete. */
 void state_add_gate(cJSON *state, const cJSON *pod, const cJSON *before);
+/* An RFC 3339 time in an API object, or 0. */
+int64_t state_read_time(const cJSON *object, const char *key);
 /* When the newest running container of this Pod object started, or 0. Its state is no older. */
 int64_t state_last_start_us(const cJSON *pod);
 /* This Pod object proves MEMBER_FORCED. */

@@ -112,7 +112,7 @@ int64_t subject_note(const struct observer *observer, const struct subject *subj
                         (struct journal_entry){.action = action,
                                                .object = kube_resource_id(pod ? KUBE_POD : workload->kind),
                                                .namespace = workload->namespace,
-                                               .name = pod ? pod : workload->name},
+                                               .name = pod ?: workload->name},
                         detail);
 }
 

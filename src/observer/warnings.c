@@ -63,10 +63,10 @@ char *pod_warnings_next_missing(const char **message)
     };
     while (*message && **message) {
         const char *text = (*message)++;
-        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-            CLEANUP_FREE char *name = name_between(text, kinds[i].prefix, "\" not found");
+        EACH (row, kinds, ARRAY_SIZE(kinds)) {
+            CLEANUP_FREE char *name = name_between(text, row->prefix, "\" not found");
             if (name)
-                return xasprintf("%s/%s", kinds[i].kind, name);
+                return xasprintf("%s/%s", row->kind, name);
         }
     }
     return NULL;
@@ -83,8 +83,8 @@ static char *find_driver(const char *message)
         {"timed out waiting for external-attacher of ", " CSI driver"},
     };
     char *name = name_between(message_driver_socket(message), "", "/");
-    for (size_t i = 0; !name && i < ARRAY_SIZE(patterns); i++)
-        name = name_between(strstr(message, patterns[i].prefix), patterns[i].prefix, patterns[i].suffix);
+    EACH (pattern, patterns, ARRAY_SIZE(patterns))
+        name = name ?: name_between(strstr(message, pattern->prefix), pattern->prefix, pattern->suffix);
     return name;
 }
 
@@ -133,7 +133,7 @@ static int64_t time_or(const cJSON *object, const char *key, int64_t fallback_us
 static int newest_first(const void *a, const void *b)
 {
     const struct pod_warning *left = a, *right = b;
-    return (left->last_us < right->last_us) - (left->last_us > right->last_us);
+    return COMPARE(right->last_us, left->last_us);
 }
 
 static void truncate_to(struct pod_warnings *warnings, size_t count)
@@ -147,8 +147,7 @@ static void truncate_to(struct pod_warnings *warnings, size_t count)
 
 static void keep_newest(struct pod_warnings *warnings)
 {
-    if (warnings->count > 1)
-        qsort(warnings->items, warnings->count, sizeof(*warnings->items), newest_first);
+    SORT(warnings->items, warnings->count, newest_first);
     truncate_to(warnings, POD_WARNINGS_MAX);
 }
 
@@ -185,8 +184,8 @@ static void add(struct pod_warnings *warnings, struct pod_warning warning)
             !str_equal(sum->container, warning.container) || !str_equal(sum->missing, warning.missing) ||
             !str_equal(sum->driver, warning.driver) || !str_equal(sum->by, warning.by))
             continue;
-        for (size_t k = 0; k < warning.cause_count; k++)
-            merge_cause(sum, warning.causes[k]);
+        EACH (cause, warning.causes, warning.cause_count)
+            merge_cause(sum, *cause);
         sum->count += warning.count;
         if (warning.phrase && (!sum->phrase || warning.last_us >= sum->last_us))
             sum->phrase = warning.phrase;
@@ -250,7 +249,7 @@ struct event_facts event_facts_of(const cJSON *event)
     const char *message = json_str(event, "message") ?: "";
     const char *field = json_str(event, "involvedObject", "fieldPath");
     const cJSON *series = json_get(event, "series");
-    int64_t count = json_int64_or(series ? series : event, "count", 1);
+    int64_t count = json_int64_or(series ?: event, "count", 1);
     int64_t first_us = time_or(event, "firstTimestamp", time_or(event, "eventTime", 0));
     int64_t last_us = time_or(series, "lastObservedTime", time_or(event, "lastTimestamp", first_us));
     bool is_combined = str_starts_with(message, COMBINED);
@@ -306,8 +305,7 @@ void pod_warnings_add(struct pod_warnings *warnings, const cJSON *event)
 static void parse(const cJSON *list, const char *uid, const char *type, struct pod_warnings *ret)
 {
     *ret = (struct pod_warnings){.status = WARNINGS_READ};
-    const cJSON *events = json_get(list, "items");
-    JSON_EACH (event, events)
+    JSON_EACH (event, json_get(list, "items"))
         if (str_equal(json_str(event, "type"), type) &&
             str_equal(json_str(event, "involvedObject", "uid"), uid))
             pod_warnings_add(ret, event);
