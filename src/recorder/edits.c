@@ -75,13 +75,13 @@ static void compare_settings(const struct version *version, const struct change 
     CLEANUP_FREE char *text = json_print(after);
     if (str_equal(text, set->settings) && !adopts_pods)
         return;
-    CLEANUP_JSON cJSON *before = recorded_parse(set->settings);
+    CLEANUP_JSON cJSON *before = object_parse(set->settings);
     CLEANUP_JSON cJSON *details = before ? edit_describe_settings(change, before, after) : NULL;
     if (before && adopts_pods)
         take_recreation(version, change, details);
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        if (json_get(details, kinds[i].part))
-            add_edit(version, kinds[i].kind, json_get(details, kinds[i].part));
+    EACH (edit, kinds, ARRAY_SIZE(kinds))
+        if (json_get(details, edit->part))
+            add_edit(version, edit->kind, json_get(details, edit->part));
     bool has_moved =
         json_int64_or(json_get(before, "ordinals"), "start", 0) != version->group->set->spec.start;
     set->served = has_moved ? 0 : MIN(set->served, version->group->set->spec.replicas);
@@ -93,8 +93,8 @@ static void compare_settings(const struct version *version, const struct change 
 static bool takes_over_pods(const struct version *version)
 {
     const struct set_group *group = version->group;
-    for (size_t i = 0; i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         bool is_doomed = pod->deleting || (pod->owner_uid && str_equal(pod->owner_uid, version->set->uid));
         if (!is_doomed &&
             (!str_equal(pod->owner_uid, group->set->uid) || pod->created_us < version->set->created_us))

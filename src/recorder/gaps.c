@@ -28,13 +28,10 @@ static void note_gap(const struct recorder *recorder, int64_t until_us)
         return;
     char since[TIME_TEXT_SIZE];
     time_format_seconds(recorder->gap_since_us, since);
+    bool was_suspended = str_equal(recorder->gap_reason, HISTORY_REASON_SUSPENDED);
+    const char *cause = was_suspended ? "this process was suspended" : "StatefulSets cannot be watched";
     manager_report(recorder->controller.manager, until_us ? REPORT_INFO : REPORT_WARNING, NULL,
-                   "%s; the history has a gap from %s",
-                   until_us ? "recording again"
-                   : str_equal(recorder->gap_reason, HISTORY_REASON_SUSPENDED)
-                       ? "this process was suspended"
-                       : "StatefulSets cannot be watched",
-                   since);
+                   "%s; the history has a gap from %s", until_us ? "recording again" : cause, since);
 }
 
 void gaps_check(struct recorder *recorder)
@@ -48,9 +45,8 @@ void gaps_check(struct recorder *recorder)
         /* A connection that goes silent fails only minutes later. */
         if (!was_suspended)
             recorder->watched_us = recorder->heard_us;
-        recorder->gap_reason = recorder->gap_reason
-                                   ?: was_suspended ? HISTORY_REASON_SUSPENDED
-                                                    : HISTORY_REASON_DISCONNECTED;
+        if (!recorder->gap_reason)
+            recorder->gap_reason = was_suspended ? HISTORY_REASON_SUSPENDED : HISTORY_REASON_DISCONNECTED;
         for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next)
             tracked->unseen_us = tracked->unseen_us ?: recorder->watched_us;
         if (recorder->is_started && (was_suspended || controller_has_listed(controller)))

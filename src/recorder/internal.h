@@ -8,6 +8,7 @@
 #include "journal/history.h"
 #include "neoset/controller/releases.h"
 #include "neoset/controller/tracking.h"
+#include "neoset/model/cache/object_read.h"
 #include "recorder/recorder.h"
 
 /* An operation that is running, or that the journal does not have in full yet. */
@@ -98,8 +99,6 @@ struct recorded_set *recorded_need(struct recorder *recorder, const char *namesp
 void recorded_free(struct recorder *recorder, struct recorded_set *set);
 /* Frees a deleted set, but keeps its last release for a successor with the same name. */
 void recorded_retire(struct recorder *recorder, struct recorded_set *set);
-/* NULL for NULL or invalid JSON. The caller frees it. */
-cJSON *recorded_parse(const char *text);
 /* A start reads only the recent notes, so an old or pruned one is repeated. */
 bool baseline_is_due(const struct recorder *recorder, const struct recorded_set *set);
 void baseline_note(struct recorder *recorder, struct recorded_set *set);

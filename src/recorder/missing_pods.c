@@ -32,8 +32,7 @@ static const char *newest_failure(const cJSON *list, const char *pod, int64_t si
 {
     CLEANUP_FREE char *mention = xasprintf("Pod %s ", pod);
     const char *newest = NULL;
-    const cJSON *events = json_get(list, "items");
-    JSON_EACH (event, events) {
+    JSON_EACH (event, json_get(list, "items")) {
         const char *message = json_str(event, "message") ?: "";
         int64_t at_us = 0;
         if (str_equal(json_str(event, "reason"), "FailedCreate") && strstr(message, mention) &&

@@ -15,8 +15,8 @@ struct counts {
 static struct counts count_from(const struct recorded_set *set, const struct set_group *group, int64_t first)
 {
     struct counts counts = {0};
-    for (size_t i = 0; i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         if (pod->ordinal < first || !spec_has_ordinal(&group->set->spec, pod->ordinal) ||
             !outage_pod_is_up(pod))
             continue;
@@ -29,8 +29,8 @@ static struct counts count_from(const struct recorded_set *set, const struct set
 
 static bool has_surplus_pod(const struct set_group *group)
 {
-    for (size_t i = 0; i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         if (!spec_has_ordinal(&group->set->spec, pod->ordinal) && str_equal(pod->owner_uid, group->set->uid))
             return true;
     }
@@ -40,8 +40,8 @@ static bool has_surplus_pod(const struct set_group *group)
 /* Under OnDelete, only such a pod holds a rollout back. One that is terminating or starting does not. */
 static bool has_outdated_pod(const struct recorded_set *set, const struct set_group *group)
 {
-    for (size_t i = 0; i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         if (spec_has_ordinal(&group->set->spec, pod->ordinal) && !pod->deleting &&
             !str_equal(pod->revision, set->update_revision))
             return true;
@@ -66,7 +66,8 @@ const char *progress_follow(struct recorder *recorder, struct recorded_set *set,
         return NULL;
     if (all.updated == spec->replicas) {
         bool is_dated = all.ready_us >= json_int64_or(rollout->detail, HISTORY_CHANGED_US, INT64_MAX);
-        record_end(rollout, "completed", NULL, !set->is_behind ? now_us : is_dated ? all.ready_us : 0);
+        int64_t found_us = is_dated ? all.ready_us : 0;
+        record_end(rollout, "completed", NULL, set->is_behind ? found_us : now_us);
         return NULL;
     }
     if (spec->strategy == NEOSET_ON_DELETE)
@@ -81,13 +82,8 @@ void progress_find_outages(struct recorder *recorder, const struct recorded_set 
     struct outages *outages = &tracking_find(&recorder->controller, group->key)->outages;
     const struct neoset_spec *spec = &group->set->spec;
     int64_t now_us = observer_now_us(recorder->controller.manager);
-    size_t at = 0;
     for (int ordinal = spec->start; !group->set->deleting && spec_has_ordinal(spec, ordinal); ordinal++) {
-        while (at < group->pod_count && group->pods[at].cached->ordinal < ordinal)
-            at++;
-        const struct cached_pod *pod = at < group->pod_count && group->pods[at].cached->ordinal == ordinal
-                                           ? group->pods[at].cached
-                                           : NULL;
+        const struct cached_pod *pod = cache_find_pod(group, ordinal);
         bool was_updated = pod && set->shows_rollout && !record_running(set, "scale") &&
                            str_equal(pod->revision, set->update_revision);
         if (outage_pod_is_up(pod) || outages_find(outages, ordinal) ||

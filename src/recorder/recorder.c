@@ -129,8 +129,8 @@ static void find_orphaning(const struct controller *controller, const struct rec
     struct tracked_set *tracked = tracking_find(controller, group->key);
     if (!tracked || !set->is_behind || (group->set && str_equal(tracked->uid, group->set->uid)))
         return;
-    for (size_t i = 0; i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         tracked->is_orphaning |=
             !str_equal(pod->owner_uid, tracked->uid) && pod->created_us <= tracked->outages.seen_us;
     }

@@ -11,15 +11,12 @@
 /* On a full disk, a StatefulSet keeps this many. */
 enum { RECORDS_MAX = 64 };
 
-static const char *const lasting_kinds[] = {"rollout", "scale"};
-
 /* The static name of a kind that runs until the pods have followed, or NULL. */
 static const char *lasting_kind(const char *kind)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(lasting_kinds); i++)
-        if (str_equal(kind, lasting_kinds[i]))
-            return lasting_kinds[i];
-    return NULL;
+    if (str_equal(kind, "rollout"))
+        return "rollout";
+    return str_equal(kind, "scale") ? "scale" : NULL;
 }
 
 struct record *record_running(const struct recorded_set *set, const char *kind)
@@ -123,8 +120,10 @@ void records_await_replicas(struct recorder *recorder, const struct recorded_set
     const struct neoset_spec *spec = &group->set->spec;
     const struct outages *outages = &tracking_find(&recorder->controller, group->key)->outages;
     int64_t scale = tracking_open_operation(&recorder->controller, group, "scale");
-    for (size_t i = 0; scale && i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    if (!scale)
+        return;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         int64_t wait = journal_wait_find(journal, WAIT_READY, "Pod", set->namespace, pod->name);
         if (!spec_has_ordinal(spec, pod->ordinal) || !str_equal(pod->owner_uid, set->uid))
             continue;
@@ -253,7 +252,7 @@ static void restore(void *context, const struct journal_open_operation *operatio
         end_unfollowed(recorder->controller.journal, operation);
     else if (is_ours(operation))
         record_add(recorder, recorded_need(recorder, operation->namespace, operation->name),
-                   lasting_kind(operation->action), recorded_parse(operation->detail) ?: json_new_object());
+                   lasting_kind(operation->action), object_parse(operation->detail) ?: json_new_object());
 }
 
 void records_restore(struct recorder *recorder)

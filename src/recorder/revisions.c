@@ -59,8 +59,8 @@ static const char *chart_of(const cJSON *template)
 static cJSON *describe_change(const struct recorded_set *set, const struct cached_revision *from,
                               const struct cached_revision *to, struct change change)
 {
-    CLEANUP_JSON cJSON *before = from ? recorded_parse(from->template_text) : NULL;
-    CLEANUP_JSON cJSON *spec = json_make("{template: %p}", recorded_parse(to->template_text));
+    CLEANUP_JSON cJSON *before = from ? object_parse(from->template_text) : NULL;
+    CLEANUP_JSON cJSON *spec = json_make("{template: %p}", object_parse(to->template_text));
     change.spec = spec;
     cJSON *detail = before ? edit_describe_template(&change, before) : change_describe_whole(&change);
     bool by_image =
@@ -106,7 +106,7 @@ static cJSON *describe(const struct recorder *recorder, const struct recorded_se
         from = each;
         newest_us = MAX(newest_us, each->created_us);
     }
-    CLEANUP_JSON cJSON *known = recorded_parse(set->revisions);
+    CLEANUP_JSON cJSON *known = object_parse(set->revisions);
     if (to->number > 1 && (!from || from->number != to->number - 1))
         from = find_moved(recorder, set, to, known);
     cJSON *detail = describe_change(set, from, to, change ? *change : (struct change){0});
@@ -157,8 +157,8 @@ cJSON *revisions_next_found(const struct recorder *recorder, const struct record
 static bool has_pods_to_update(const struct recorded_set *set, const struct set_group *group)
 {
     int up = 0;
-    for (size_t i = 0; i < group->pod_count; i++) {
-        const struct cached_pod *pod = group->pods[i].cached;
+    EACH (slot, group->pods, group->pod_count) {
+        const struct cached_pod *pod = slot->cached;
         bool is_member = !pod->owner_uid ? spec_has_ordinal(&group->set->spec, pod->ordinal)
                                          : str_equal(pod->owner_uid, set->uid);
         if (is_member && !str_equal(pod->revision, set->update_revision))
@@ -205,7 +205,7 @@ static void add_rollout(struct recorder *recorder, struct recorded_set *set, con
 static void take_release(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
                          const struct cached_revision *update)
 {
-    CLEANUP_JSON cJSON *known = recorded_parse(set->revisions);
+    CLEANUP_JSON cJSON *known = object_parse(set->revisions);
     CLEANUP_JSON cJSON *numbers = json_new_object();
     bool continues = false, has_missed_release = false;
     for (const struct cached_revision *each = revisions_next(recorder, set, 0); each;

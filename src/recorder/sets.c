@@ -68,12 +68,6 @@ void recorded_retire(struct recorder *recorder, struct recorded_set *set)
     recorded_free(recorder, set);
 }
 
-cJSON *recorded_parse(const char *text)
-{
-    cJSON *tree = NULL;
-    return text && json_parse(text, strlen(text), &tree, NULL) == 0 ? tree : NULL;
-}
-
 bool baseline_is_due(const struct recorder *recorder, const struct recorded_set *set)
 {
     /* Repetitions alone must never make a note old. */
@@ -86,8 +80,8 @@ void baseline_note(struct recorder *recorder, struct recorded_set *set)
 {
     CLEANUP_JSON cJSON *detail = json_make(
         "{uid: %s, settings: %p, identity: %p, chart: %p, revisions: %p, noted: %jd, served: %d}", set->uid,
-        recorded_parse(set->settings), json_optional_str(set->release), json_optional_str(set->chart),
-        recorded_parse(set->revisions), set->noted_number, set->served);
+        object_parse(set->settings), json_optional_str(set->release), json_optional_str(set->chart),
+        object_parse(set->revisions), set->noted_number, set->served);
     save_release(set, detail);
     if (set->is_gone)
         json_add_bool(detail, "gone", true);
@@ -118,7 +112,7 @@ static void restore(void *context, const struct journal_entry *note)
         restoring->watched_us = note->at_us;
     if (!str_equal(note->action, HISTORY_NOTE_BASELINE) || !note->namespace)
         return;
-    CLEANUP_JSON cJSON *detail = recorded_parse(note->detail);
+    CLEANUP_JSON cJSON *detail = object_parse(note->detail);
     struct recorded_set *set = recorded_need(restoring->recorder, note->namespace, note->name);
     str_replace(&set->uid, json_str(detail, "uid"));
     str_replace(&set->release, json_str(detail, "identity"));
@@ -135,7 +129,7 @@ static void restore(void *context, const struct journal_entry *note)
 /* If the first list lacks this StatefulSet, its deletion is recorded. */
 static void expect(struct controller *controller, const struct recorded_set *set, int64_t watched_us)
 {
-    CLEANUP_JSON cJSON *settings = recorded_parse(set->settings);
+    CLEANUP_JSON cJSON *settings = object_parse(set->settings);
     struct tracked_set *tracked = tracking_need(controller, set->key);
     str_replace(&tracked->uid, set->uid);
     tracked->generation = 1;

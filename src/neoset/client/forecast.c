@@ -41,8 +41,7 @@ static void note_image(struct forecast_row *row, const struct template_diff *dif
                        const struct image_difference *image)
 {
     CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; diff->image_count > 1 && i < diff->image_count; i++) {
-        const struct image_difference *other = &diff->images[i];
+    EACH (other, diff->images, diff->image_count) {
         if (!str_equal(other->from, image->from) || !str_equal(other->to, image->to))
             continue;
         if (other < image)
@@ -50,7 +49,7 @@ static void note_image(struct forecast_row *row, const struct template_diff *dif
         buf_addf(&names, "%s%s", other == image ? " in " : ", ", other->container);
     }
     CLEANUP_FREE char *from = redact_image(image->from), *to = redact_image(image->to);
-    forecast_note(row, "image %s -> %s%s", from, to, buf_text(&names));
+    forecast_note(row, "image %s -> %s%s", from, to, diff->image_count > 1 ? buf_text(&names) : "");
 }
 
 void forecast_note_patch(struct forecast_row *row, const struct template_diff *diff)
@@ -75,11 +74,12 @@ bool forecast_hold_by_spec(struct forecast_row *row, const struct neoset_spec *s
     if (!is_below_partition && !spec->pause)
         return false;
     CLEANUP_FREE char *partition = xasprintf("partition %d", spec->partition);
-    if (spec->strategy == NEOSET_ON_DELETE)
+    const char *cause = is_below_partition ? partition : "paused";
+    if (spec->strategy == NEOSET_ON_DELETE) {
         row->action = FORECAST_RECREATE;
-    forecast_hold(row, spec->strategy == NEOSET_ON_DELETE ? "OnDelete"
-                       : is_below_partition               ? partition
-                                                          : "paused");
+        cause = "OnDelete";
+    }
+    forecast_hold(row, cause);
     return true;
 }
 

@@ -5,8 +5,10 @@
  * is not Ready stops all of that, even if the new template would repair it. */
 #include "neoset/client/forecast_template.h"
 
+#include "base/json_make.h"
 #include "base/redact.h"
 #include "kube/manifest.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/rules/quota.h"
 
 struct statefulset {
@@ -36,8 +38,7 @@ static bool is_foreign(const struct statefulset *set, const cJSON *pod)
 
 static bool has_terminated(const cJSON *pod)
 {
-    const char *phase = json_str(pod, "status", "phase");
-    return IS_ONE_OF(phase, "Failed", "Succeeded");
+    return IS_ONE_OF(json_str(pod, "status", "phase"), "Failed", "Succeeded");
 }
 
 /* A missing or terminated pod is replaced, and the plan assumes that its replacement becomes Ready. */
@@ -121,7 +122,7 @@ static const char *change_at(struct statefulset *set, int index)
     const char *revision = is_new ? start_revision(set, index) : kube_object_label(pod, KUBE_REVISION_LABEL);
     if (is_new && !revision)
         return "";
-    revision = revision ? revision : "(none)";
+    revision = revision ?: "(none)";
     if (!json_get(set->changes, revision)) {
         CLEANUP_JSON cJSON *from = template_of(set->input, revision);
         CLEANUP_FREE char *change = from ? forecast_template_change(set->input, from)
@@ -138,13 +139,12 @@ static void add_creation(struct statefulset *set, int index)
     CLEANUP_FREE char *pod = pod_name(set, set->spec.start + index);
     const char *revision = start_revision(set, index);
     CLEANUP_JSON cJSON *current = revision ? template_of(set->input, revision) : NULL;
-    const cJSON *first =
-        cJSON_GetArrayItem(json_get(current ? current : set->template, "spec", "containers"), 0);
+    const cJSON *first = json_first(json_get(current ?: set->template, "spec", "containers"));
     CLEANUP_FREE char *image = redact_image(json_str(first, "image"));
     struct forecast_row *row =
         set->desired[index]
             ? forecast_add(set->forecast, FORECAST_RECREATE, pod, "the pod has terminated")
-            : forecast_add(set->forecast, FORECAST_CREATE, pod, "image %s", image ? image : "unknown");
+            : forecast_add(set->forecast, FORECAST_CREATE, pod, "image %s", image ?: "unknown");
     (void)hold_if_waiting(set, row);
     if (!*change_at(set, index)) {
         set->new_index = index;
@@ -181,7 +181,7 @@ static void add_deletions(struct statefulset *set)
         const cJSON *pod = surplus_pod(set, i);
         struct forecast_row *row = forecast_add(set->forecast, FORECAST_DELETE, kube_object_name(pod),
                                                 "scale to %d", set->spec.replicas);
-        JSON_EACH (template, json_get(set->input->object, "spec", "volumeClaimTemplates"))
+        JSON_EACH (template, kube_claim_templates(set->input->object))
             if (set->spec.delete_claims_scaled && kube_object_name(template))
                 forecast_note(row, "deletes PVC %s-%s", kube_object_name(template), row->target);
         bool is_above_unready = set->spec.management == NEOSET_ORDERED_READY && i > first_unready;
@@ -241,7 +241,7 @@ static struct forecast_row *add_update(struct statefulset *set, int index)
     set->new_index = index;
     if (forecast_hold_by_spec(row, &set->spec, index < set->spec.partition))
         return NULL;
-    set->replaced = set->replaced ? set->replaced : set->desired[index];
+    set->replaced = set->replaced ?: set->desired[index];
     return row;
 }
 
@@ -295,20 +295,19 @@ static void add_updates(struct statefulset *set)
 /* A PVC replaces the pod's volume of its template's name. */
 static void add_claim_volumes(const struct statefulset *set, cJSON *pod)
 {
-    const cJSON *templates = json_get(set->input->object, "spec", "volumeClaimTemplates");
+    const cJSON *templates = kube_claim_templates(set->input->object);
     cJSON *spec = json_get(pod, "spec"), *volumes = json_new_array();
-    JSON_EACH (item, templates) {
-        if (!kube_object_name(item))
+    JSON_EACH (template, templates) {
+        const char *name = kube_object_name(template);
+        if (!name)
             continue;
-        CLEANUP_FREE char *claim = xasprintf("%s-%s", kube_object_name(item), kube_object_name(pod));
-        cJSON *volume = json_new_object();
-        json_add_str(volume, "name", kube_object_name(item));
-        json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", claim);
-        json_append_item(volumes, volume);
+        CLEANUP_FREE char *claim = xasprintf("%s-%s", name, kube_object_name(pod));
+        json_append_item(volumes,
+                         json_make("{name: %s, persistentVolumeClaim: {claimName: %s}}", name, claim));
     }
-    JSON_EACH (item, json_get(spec, "volumes"))
-        if (!kube_object_find(templates, json_str(item, "name")))
-            json_append_item(volumes, json_copy(item));
+    JSON_EACH (own, json_get(spec, "volumes"))
+        if (!kube_object_find(templates, json_str(own, "name")))
+            json_append_item(volumes, json_copy(own));
     json_set_item(spec, "volumes", volumes);
 }
 
@@ -364,10 +363,8 @@ static bool counts_unavailable(const struct forecast_input *input)
     if (cJSON_IsObject(rolling_update(stored)))
         return json_get(rolling_update(stored), "maxUnavailable") != NULL;
     bool is_on = input->server_minor >= 37;
-    CLEANUP_JSON cJSON *patch = json_new_object();
-    cJSON *strategy = json_add_object(json_add_object(patch, "spec"), "updateStrategy");
-    json_add_str(strategy, "type", "RollingUpdate");
-    json_add_object(strategy, "rollingUpdate");
+    CLEANUP_JSON cJSON *patch =
+        json_make("{spec: {updateStrategy: {type: RollingUpdate, rollingUpdate: {}}}}");
     struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
                                           .method = "PATCH",
                                           .resource = KUBE_STATEFULSET,

@@ -21,7 +21,7 @@ char *forecast_template_change(const struct forecast_input *input, const cJSON *
     CLEANUP_FREE char *spelling =
         input->has_defaults && !*row.why && !diff.recreate ? template_first_difference(from, to) : NULL;
     if (spelling || (diff.recreate && !str_starts_with(diff.recreate, "metadata.")))
-        forecast_note(&row, "%s changes", spelling ? spelling : diff.recreate);
+        forecast_note(&row, "%s changes", spelling ?: diff.recreate);
     template_diff_done(&diff);
     return row.why;
 }

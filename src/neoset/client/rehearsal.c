@@ -31,7 +31,7 @@ static void read_pod(struct rehearsal *rehearsal, const cJSON *object, bool is_f
         json_append_item(json_add_array(json_get(adopted, "metadata"), "ownerReferences"),
                          body_owner_set(set, true));
     }
-    struct cached_pod *pod = cached_pod_make(rehearsal->pool, adopted ? adopted : object);
+    struct cached_pod *pod = cached_pod_make(rehearsal->pool, adopted ?: object);
     if (!pod)
         return;
     APPEND(rehearsal->pods, rehearsal->snapshot.pod_count, pod);
@@ -80,11 +80,6 @@ static int by_name(const void *a, const void *b)
     return strcmp((*(struct cached_claim *const *)a)->name, (*(struct cached_claim *const *)b)->name);
 }
 
-static int compare_name(const void *name, const void *claim)
-{
-    return strcmp(name, (*(struct cached_claim *const *)claim)->name);
-}
-
 static void read_claims(struct rehearsal *rehearsal)
 {
     JSON_EACH (object, rehearsal->input->claims) {
@@ -96,17 +91,14 @@ static void read_claims(struct rehearsal *rehearsal)
         if (claim)
             APPEND(rehearsal->claims, rehearsal->snapshot.claim_count, claim);
     }
-    if (rehearsal->claims)
-        qsort(rehearsal->claims, rehearsal->snapshot.claim_count, sizeof(struct cached_claim *), by_name);
+    SORT(rehearsal->claims, rehearsal->snapshot.claim_count, by_name);
 }
 
 struct cached_claim *rehearsal_claim(const struct rehearsal *rehearsal, const char *name)
 {
-    struct cached_claim **found = rehearsal->claims
-                                      ? bsearch(name, rehearsal->claims, rehearsal->snapshot.claim_count,
-                                                sizeof(struct cached_claim *), compare_name)
-                                      : NULL;
-    return found ? *found : NULL;
+    size_t count = rehearsal->snapshot.claim_count;
+    size_t at = COUNT_LEADING(rehearsal->claims, count, claim, strcmp((*claim)->name, name) < 0);
+    return at < count && str_equal(rehearsal->claims[at]->name, name) ? rehearsal->claims[at] : NULL;
 }
 
 static const struct cached_claim *find_claim(void *context, const char *name)
@@ -123,10 +115,8 @@ static const struct pod_warnings *find_warnings(void *context, const struct cach
     return &rehearsal->warnings;
 }
 
-static bool no_open_step(void *context, enum kube_resource resource, const char *name,
-                         struct neoset_open_step *ret)
+static bool no_open_step(void *, enum kube_resource, const char *, struct neoset_open_step *)
 {
-    (void)context, (void)resource, (void)name, (void)ret;
     return false;
 }
 

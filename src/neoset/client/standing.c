@@ -9,10 +9,10 @@ static const char *why_unavailable(const struct plan *plan, const struct slot *s
     bool is_updating = rollout_status_is_updating(&plan->stored, slot->ordinal);
     if (slot_is_available(slot))
         return is_updating ? "is being updated" : NULL;
+    if (!slot_is_ours(slot))
+        return "does not exist";
     if (!slot_is_live(slot))
-        return !slot_is_ours(slot)   ? "does not exist"
-               : slot->pod->deleting ? "is terminating"
-                                     : "has terminated";
+        return slot->pod->deleting ? "is terminating" : "has terminated";
     if (!slot_is_ready(slot))
         return slot->pod->node ? "is not Ready" : "is not scheduled";
     if (plan_owes_after_update(plan, slot))
@@ -128,7 +128,7 @@ void standings_done(struct standings *standings)
 static int compare_ordinal(const void *ordinal, const void *standing)
 {
     int64_t left = *(const int64_t *)ordinal, right = ((const struct standing *)standing)->ordinal;
-    return (left > right) - (left < right);
+    return COMPARE(left, right);
 }
 
 const struct standing *standings_find(const struct standings *standings, int64_t ordinal)
@@ -138,5 +138,5 @@ const struct standing *standings_find(const struct standings *standings, int64_t
     const struct standing *found = standings->items ? bsearch(&ordinal, standings->items, standings->count,
                                                               sizeof(*found), compare_ordinal)
                                                     : NULL;
-    return found ? found : &missing;
+    return found ?: &missing;
 }

@@ -82,7 +82,7 @@ static const struct hook_run *find_run(const struct hook_runs *runs, const struc
         const struct hook_run *run = hook_runs_find(runs, (int)pod->ordinal, kind);
         if (run && (run->state == HOOK_RUNNING || run->state == HOOK_FAILED))
             return run;
-        found = found ? found : run;
+        found = found ?: run;
     }
     return found;
 }
@@ -90,7 +90,7 @@ static const struct hook_run *find_run(const struct hook_runs *runs, const struc
 /* The controller deletes the pod of a hook that timed out, and a rejected hook never had one. */
 static const cJSON *find_hook_pod(const cJSON *objects, const char *name)
 {
-    const cJSON *object = name ? kube_object_find(objects, name) : NULL;
+    const cJSON *object = kube_object_find(objects, name);
     return object && !kube_object_is_deleting(object) ? object : NULL;
 }
 
@@ -121,7 +121,7 @@ const char *hook_object_obstacle(const cJSON *pod)
     if (!state)
         return json_str(kube_object_condition(pod, "PodScheduled"), "message");
     bool is_start_error = str_equal(json_str(state, "terminated", "reason"), "StartError");
-    return json_path_str(state, is_start_error ? "terminated" : "waiting", "message", NULL);
+    return json_str(state, is_start_error ? "terminated" : "waiting", "message");
 }
 
 static char *logs_of_failed(const struct set_view *set, const cJSON *object)
@@ -141,7 +141,7 @@ static bool has_started(const cJSON *hook_pod)
 
 static char *phrase_of_hook(const struct hook_run *run, const cJSON *hook_pod)
 {
-    const char *kind = hook_kind_text(run->kind), *failure = run->failure ? run->failure : "no reason given";
+    const char *kind = hook_kind_text(run->kind), *failure = run->failure ?: "no reason given";
     int failures = hook_run_failures(run);
     const char *waiting = run->is_eviction      ? "; its eviction waits for it"
                           : run->is_replacement ? "; drains wait for it"
@@ -251,7 +251,7 @@ static bool is_earlier(const struct set_view *set, const char *other)
 {
     CLEANUP_JSON cJSON *group =
         order_group(json_get(set->object, "spec", "updateStrategy", "order"), set->name);
-    const cJSON *name = group ? group->child : NULL;
+    const cJSON *name = json_first(group);
     while (name && !str_equal(name->valuestring, other) && !str_equal(name->valuestring, set->name))
         name = name->next;
     return name && !str_equal(name->valuestring, set->name);
@@ -263,7 +263,7 @@ static char *next_of_turn(const struct set_view *set)
 {
     enum turn_rule rule = set_view_turn(set);
     const char *other = json_str(set->status, "turn", "neoSet");
-    CLEANUP_FREE char *peer = str_shell_word(other ? other : "");
+    CLEANUP_FREE char *peer = str_shell_word(other ?: "");
     if (rule == TURN_STALLED || rule == TURN_HELD || rule == TURN_AHEAD || rule == TURN_UNAVAILABLE)
         return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", peer,
                          set->namespace);
@@ -290,7 +290,7 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
         return set_view_next_of_roles(set);
     if (str_equal(wait, NEOSET_AWAITING_TURN))
         return next_of_turn(set);
-    CLEANUP_FREE char *budget = str_shell_word(set->budget ? set->budget : "it");
+    CLEANUP_FREE char *budget = str_shell_word(set->budget ?: "it");
     if (str_equal(wait, NEOSET_DISRUPTION_BUDGET))
         return xasprintf("kubectl get pdb -n %s   (%s must select the pods and allow a disruption)",
                          set->namespace, budget);
@@ -298,7 +298,7 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
         return xasprintf("neosetctl status %s -n %s -w   (continues once the database has another primary)",
                          set->name, set->namespace);
     char *next = next_of_hook(set, pods);
-    return next ? next : xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
+    return next ?: xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
 }
 
 char *set_view_primaries(const struct set_view *set)

@@ -20,8 +20,7 @@ void follow_forget_budget_read(struct set_state *state)
     struct budget_read *read = STEAL(state->budget_read);
     if (!read)
         return;
-    if (read->call)
-        kube_call_cancel(read->controller->client, &read->call);
+    kube_call_cancel(read->controller->client, &read->call);
     free(read->name);
     free(read);
 }

@@ -28,12 +28,11 @@ void follow_warning(struct controller *controller, const struct set_group *group
     emit(controller, group, true, reason, note, KUBE_NEOSET, group->name, group->set->uid);
 }
 
-static bool was_recorded(const struct set_state *state, const char *text)
+static void forget_said(struct set_state *state)
 {
-    for (size_t i = 0; i < state->said_count; i++)
-        if (strcmp(state->said[i], text) == 0)
-            return true;
-    return false;
+    EACH (text, state->said, state->said_count)
+        free(*text);
+    free(state->said);
 }
 
 /* The planner repeats an Event in each reconcile for as long as its cause lasts. So an Event that the
@@ -48,14 +47,12 @@ void follow_events(struct controller *controller, struct set_group *group,
         if (event->after_step >= 0)
             continue;
         char *text = xasprintf("%s %s %s", event->reason, event->name, event->note);
-        if (!was_recorded(state, text))
+        if (!ANY(earlier, state->said, state->said_count, str_equal(*earlier, text)))
             emit(controller, group, event->warning, event->reason, event->note, event->resource, event->name,
                  event->uid);
         said[count++] = text;
     }
-    for (size_t i = 0; i < state->said_count; i++)
-        free(state->said[i]);
-    free(state->said);
+    forget_said(state);
     state->said = said;
     state->said_count = count;
     if (manager_journal_went_back(controller->manager) && !state->told_went_back) {
@@ -84,7 +81,7 @@ static bool is_after(const struct after_event *after, enum kube_resource resourc
            str_equal(after->fingerprint, fingerprint);
 }
 
-void follow_step_event(struct controller *, struct set_group *group, const struct neoset_event *event,
+void follow_step_event(struct set_group *group, const struct neoset_event *event,
                        const struct step_request *step)
 {
     struct set_state *state = group->state;
@@ -136,10 +133,7 @@ void follow_step_outcome(struct controller *controller, struct set_group *group,
 void follow_forget_events(struct set_state *state)
 {
     struct after_event *after = NULL, *next = NULL;
-    DL_FOREACH_SAFE (state->after, after, next) {
+    DL_FOREACH_SAFE (state->after, after, next)
         after_event_free(state, after);
-    }
-    for (size_t i = 0; i < state->said_count; i++)
-        free(state->said[i]);
-    free(state->said);
+    forget_said(state);
 }

@@ -10,6 +10,7 @@
  * "running" names the edit behind each unfinished operation. Its generation is the operation's identity. */
 #include "neoset/controller/history.h"
 
+#include "base/json_make.h"
 #include "base/redact.h"
 #include "journal/history.h"
 #include "kube/object.h"
@@ -48,12 +49,6 @@ struct recording {
     struct set_history *history;
 };
 
-static cJSON *parse_or_null(const char *text)
-{
-    cJSON *tree = NULL;
-    return text && json_parse(text, strlen(text), &tree, NULL) == 0 ? tree : NULL;
-}
-
 static void drop_oldest(struct set_history *history)
 {
     struct change *oldest = history->pending;
@@ -81,9 +76,7 @@ void history_free(struct set_history *history)
 static void set_baseline(struct set_history *history, int64_t generation, const cJSON *spec,
                          const char *digest)
 {
-    CLEANUP_JSON cJSON *baseline = json_new_object();
-    json_add_int64(baseline, "generation", generation);
-    json_add_item(baseline, "spec", edit_settings(spec));
+    CLEANUP_JSON cJSON *baseline = json_make("{generation: %jd, spec: %p}", generation, edit_settings(spec));
     CLEANUP_FREE char *prefix = digest ? xstrndup(digest, DIGEST_LENGTH) : NULL;
     if (prefix)
         json_add_str(baseline, "template", prefix);
@@ -140,7 +133,7 @@ static void derive_baseline(struct set_history *history, const cJSON *object, in
 static void load_baseline(struct set_history *history, const struct cached_set *set, const cJSON *object,
                           int64_t observed)
 {
-    CLEANUP_JSON cJSON *stored = parse_or_null(json_str(object, "status", STATUS_FIELD));
+    CLEANUP_JSON cJSON *stored = object_parse(json_str(object, "status", STATUS_FIELD));
     json_delete(STEAL(history->running));
     bool is_valid = json_int64_or(stored, "generation", 0) == observed && json_get(stored, "spec");
     history->may_be_scaling = !is_valid;
@@ -186,9 +179,9 @@ static void store_baseline(const struct recording *recording, cJSON *patch)
             json_add_item(running, detail->string, shared_part(detail));
     CLEANUP_FREE char *running_text = json_print_sorted(running);
     CLEANUP_FREE char *causes = history->causes ? json_print(history->causes) : NULL;
-    CLEANUP_FREE char *text = xasprintf(
-        "{\"cause\":%u,%s%s%s\"running\":%s,%s", history->observer.redacted_hash, causes ? "\"causes\":" : "",
-        causes ? causes : "", causes ? "," : "", running_text, history->baseline + 1);
+    CLEANUP_FREE char *text = xasprintf("{\"cause\":%u,%s%s%s\"running\":%s,%s",
+                                        history->observer.redacted_hash, causes ? "\"causes\":" : "",
+                                        causes ?: "", causes ? "," : "", running_text, history->baseline + 1);
     if (text_hash64(text) != history->stored_hash)
         json_set_str(status, STATUS_FIELD, text);
 }
@@ -284,8 +277,7 @@ static const struct cached_revision *find_revision(const struct recording *recor
 
 static char *first_image(const cJSON *template)
 {
-    const cJSON *containers = json_get(template, "spec", "containers");
-    return redact_image(json_str(containers ? containers->child : NULL, "image"));
+    return redact_image(json_str(json_first(json_get(template, "spec", "containers")), "image"));
 }
 
 static void take_undo(const struct recording *recording, const cJSON *rollout, const char *from_image,
@@ -325,8 +317,8 @@ static void take_template(const struct recording *recording, const char *old_dig
     if (old_digest ? str_starts_with(digest, old_digest) : !from || from == to || revision_matches(from, set))
         return;
     recording->history->template_generation = change->generation;
-    CLEANUP_JSON cJSON *parsed = previous || !from ? NULL : parse_or_null(from->template_text);
-    const cJSON *before = previous ? previous : parsed;
+    CLEANUP_JSON cJSON *parsed = previous || !from ? NULL : object_parse(from->template_text);
+    const cJSON *before = previous ?: parsed;
     CLEANUP_JSON cJSON *detail = edit_describe_template(change, before);
     /* An undo returns to a revision that is older, or that has worked before. That the revision exists is not
      * enough: the controller may have created it for this very edit, and then restarted. */
@@ -388,7 +380,7 @@ static void take_generation(const struct recording *recording, const cJSON *prev
         memcpy(digest, recording->set->template_digest, sizeof(digest));
     else if (cJSON_IsObject(template))
         defaults_digest_template(template, digest);
-    CLEANUP_JSON cJSON *baseline = parse_or_null(history->baseline);
+    CLEANUP_JSON cJSON *baseline = object_parse(history->baseline);
     drop_old_cause(recording, json_str(baseline, "template"), digest);
     if (baseline) {
         CLEANUP_JSON cJSON *settings = edit_settings(change->spec);
@@ -609,15 +601,16 @@ void history_follow(struct controller *controller, struct set_group *group, stru
             take_end(&recording, end);
     }
     for (size_t i = 0; i < decision->step_count; i++) {
+        struct step_request *step = decision->steps[i];
         if (!json_get(recording.history->running, "scale") && !recording.history->may_be_scaling)
-            operation_rename_repair(controller, group, decision->steps[i]);
-        cJSON *detail = json_get(recording.history->running, decision->steps[i]->operation_kind);
-        if (!operation_rename_adoption(controller, group, decision->steps[i], detail))
-            operation_describe_step(controller, group->set, decision->steps[i], detail, may_end_first);
-        if (writes_newest_revision(decision->steps[i]))
-            annotate_revision(&recording, decision->steps[i]);
-        if (decision->steps[i]->kind == STEP_ADVANCE)
-            store_baseline(&recording, decision->steps[i]->body);
+            operation_rename_repair(controller, group, step);
+        cJSON *detail = json_get(recording.history->running, step->operation_kind);
+        if (!operation_rename_adoption(controller, group, step, detail))
+            operation_describe_step(controller, group->set, step, detail, may_end_first);
+        if (writes_newest_revision(step))
+            annotate_revision(&recording, step);
+        if (step->kind == STEP_ADVANCE)
+            store_baseline(&recording, step->body);
     }
     add_late_cause(&recording, decision);
     store_baseline(&recording, decision->status_patch);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/controller/internal.h"
 
+#include "base/json_make.h"
 #include "control/manager/metrics.h"
 #include "control/manager/object_metrics.h"
 #include "env/blame.h"
@@ -22,11 +23,12 @@ static void write_phases(const struct controller *controller, struct buf *text)
         buf_addf(text, "neoset_sets_in_phase{phase=\"%s\"} %lld\n", phases[i], (long long)counts[i]);
 }
 
-static cJSON *summary_of(const struct cached_set *set)
+/* A NeoSet with only the summary of its stored status. The caller frees it. */
+static cJSON *stored_object(const struct cached_set *set)
 {
-    cJSON *status = NULL;
-    ENSURE(json_parse(set->summary, strlen(set->summary), &status, NULL) == 0);
-    return status;
+    cJSON *status = object_parse(set->summary);
+    ENSURE(status);
+    return json_make("{status: %p}", status);
 }
 
 /* A new leader journals an unfinished rollout anew, so the age counts from the edit if that is known. */
@@ -46,9 +48,8 @@ static void add_set(const struct controller *controller, struct object_metrics *
 {
     const struct cached_set *set = group->set;
     BLAME_SCOPE(kube_object_ref_text(KUBE_NEOSET, set->namespace, set->name));
-    cJSON *status = summary_of(set);
-    CLEANUP_JSON cJSON *object = json_new_object();
-    json_add_item(object, "status", status);
+    CLEANUP_JSON cJSON *object = stored_object(set);
+    const cJSON *status = json_get(object, "status");
     const struct object_sample sample = {
         .namespace = set->namespace,
         .name = set->name,
@@ -81,8 +82,8 @@ static int64_t count_primaries(const struct cached_set *set)
 {
     if (!set->spec.has_primary)
         return UNUSED;
-    CLEANUP_JSON cJSON *status = summary_of(set);
-    return cJSON_GetArraySize(json_get(status, "primaryPods"));
+    CLEANUP_JSON cJSON *object = stored_object(set);
+    return cJSON_GetArraySize(json_get(object, "status", "primaryPods"));
 }
 
 static bool has_hooks(const struct cached_set *set)
@@ -108,8 +109,7 @@ static int64_t count_hook_failures(const struct cached_set *set)
 
 static bool is_waiting_for(const struct cached_set *set, const char *reason)
 {
-    CLEANUP_JSON cJSON *object = json_new_object();
-    json_add_item(object, "status", summary_of(set));
+    CLEANUP_JSON cJSON *object = stored_object(set);
     return str_equal(json_str(kube_object_condition(object, "Ready"), "reason"), reason);
 }
 
@@ -135,13 +135,12 @@ static int64_t has_lost_majority(const struct cached_set *set)
     int64_t members = MIN(set->peak_ready, set->spec.replicas);
     if (members < 3)
         return UNUSED;
-    CLEANUP_JSON cJSON *object = json_new_object();
-    cJSON *status = summary_of(set);
-    json_add_item(object, "status", status);
+    CLEANUP_JSON cJSON *object = stored_object(set);
+    const cJSON *status = json_get(object, "status");
     int64_t ready = json_int64_or(status, "readyReplicas", 0);
     const char *phase = json_str(status, "phase");
     bool is_rolling_out =
-        (IS_ONE_OF(phase, "Canary", "RollingOut")) && kube_object_condition_is_true(object, "Reconciling");
+        IS_ONE_OF(phase, "Canary", "RollingOut") && kube_object_condition_is_true(object, "Reconciling");
     if (is_rolling_out && members - ready <= set->spec.max_unavailable)
         return false;
     return 2 * ready <= members;
@@ -220,8 +219,8 @@ void controller_write_metrics(void *context, struct buf *text)
     write_outages(controller, text);
     metrics_write(text, "neoset_pods", "gauge", "Pods known.", (int64_t)controller->store->pod_count);
     int64_t went_back = 0;
-    EACH (item, controller->watched, WATCHED_COUNT)
-        went_back += item->went_back;
+    EACH (watched, controller->watched, WATCHED_COUNT)
+        went_back += watched->went_back;
     metrics_write(text, "neoset_watch_went_back_total", "counter",
                   "Lists that were older than the cache, as after an etcd restore.", went_back);
     metrics_write(text, "neoset_turns_total", "counter", "NeoSet reconciles.", controller->reconciles);

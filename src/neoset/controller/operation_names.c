@@ -66,8 +66,7 @@ static bool is_of_earlier_release(struct controller *controller, const struct ca
     /* Another generation alone does not make another release. A controller that died before it wrote the
      * status finds the same template again, under the generation of any later edit. So the revisions are
      * compared too. */
-    CLEANUP_JSON cJSON *begun = NULL;
-    (void)json_parse(open->detail, strlen(open->detail), &begun, NULL);
+    CLEANUP_JSON cJSON *begun = object_parse(open->detail);
     struct release release = release_of_template(controller, set);
     /* A template that never got a revision leaves its number to the next one. */
     bool is_same_revision =
@@ -84,14 +83,14 @@ static void end_earlier_release(struct controller *controller, const struct cach
     CLEANUP_FREE char *failure = xstrdup_or_null(journal_operation_failure(controller->journal, open->seq));
     const char *reason = json_get(detail, HISTORY_UNDO) ? "undone" : "replaced";
     gateway_end_operation(controller->gateway, "rollout", KUBE_NEOSET, set->namespace, set->name,
-                          failure ? "failed" : "superseded", failure ? failure : reason);
+                          failure ? "failed" : "superseded", failure ?: reason);
 }
 
 void operation_describe_step(struct controller *controller, const struct cached_set *set,
                              struct step_request *step, cJSON *detail, bool may_end_first)
 {
     const struct journal_open_operation *open = operation_find_open(controller, set, step->operation_kind);
-    bool continues = open && !may_end_first && str_equal(open->go_to, step->go_to ? step->go_to : "");
+    bool continues = open && !may_end_first && str_equal(open->go_to, step->go_to ?: "");
     if (continues && is_of_earlier_release(controller, set, open, detail)) {
         end_earlier_release(controller, set, open, detail);
         if (operation_find_open(controller, set, step->operation_kind))
@@ -124,8 +123,8 @@ bool operation_rename_adoption(struct controller *controller, const struct set_g
     const struct cached_set *set = group->set;
     if (!str_equal(step->operation_kind, "scale") || !(is_creation(scale) || set->waits_for_pods))
         return false;
-    if (step->resource != KUBE_REVISION &&
-        step->resource != KUBE_NEOSET) /* a new pod or PVC is real scaling */
+    /* A new pod or PVC is real scaling. */
+    if (step->resource != KUBE_REVISION && step->resource != KUBE_NEOSET)
         return false;
     bool has_all_pods = set->spec.replicas != 0 && str_equal(step->come_from, step->go_to);
     if (!has_all_pods || operation_find_open(controller, set, "scale"))
@@ -139,8 +138,10 @@ bool operation_rename_adoption(struct controller *controller, const struct set_g
 
 static bool has_surplus_pod(const struct set_group *group)
 {
-    return ANY(pod, group->pods, group->pod_count,
-               !spec_has_ordinal(&group->set->spec, pod->cached->ordinal));
+    EACH (pod, group->pods, group->pod_count)
+        if (!spec_has_ordinal(&group->set->spec, pod->cached->ordinal))
+            return true;
+    return false;
 }
 
 void operation_rename_repair(struct controller *controller, const struct set_group *group,

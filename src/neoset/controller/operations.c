@@ -5,14 +5,13 @@
 
 #include "control/identity.h"
 #include "control/manager/notice.h"
+#include "neoset/controller/operation_names.h"
 
 /* A new NeoSet of the same name does not complete what a deleted one began. */
 static bool cancel_if_of_predecessor(struct controller *controller, const struct set_group *group,
                                      const char *kind)
 {
-    const struct journal_open_operation *open =
-        journal_open_operation_find(controller->journal, kind, "NeoSet", group->namespace, group->name);
-    if (!operation_is_of_predecessor(open, group->set->uid))
+    if (!operation_is_of_predecessor(operation_find_open(controller, group->set, kind), group->set->uid))
         return false;
     gateway_end_operation(controller->gateway, kind, KUBE_NEOSET, group->namespace, group->name, "cancelled",
                           "the NeoSet was deleted");
@@ -31,8 +30,7 @@ static bool was_reverted(struct controller *controller, const struct set_group *
 {
     if (end->before_steps || !str_equal(end->kind, "rollout") || !str_equal(end->outcome, "completed"))
         return false;
-    const struct journal_open_operation *open = journal_open_operation_find(
-        controller->journal, end->kind, kube_resource_id(KUBE_NEOSET), group->namespace, group->name);
+    const struct journal_open_operation *open = operation_find_open(controller, group->set, end->kind);
     return open && names_template(group->set, open->come_from) && !names_template(group->set, open->go_to);
 }
 
@@ -43,16 +41,16 @@ void follow_ends(struct controller *controller, struct set_group *group,
     static const char *const kinds[] = {"rollout", "scale", "resize"};
     for (size_t i = 0; before_steps && i < ARRAY_SIZE(kinds); i++)
         (void)cancel_if_of_predecessor(controller, group, kinds[i]);
-    EACH (operation_end, decision->ends, decision->end_count) {
-        bool awaits_pods = group->set->waits_for_pods && str_equal(operation_end->kind, "adopt");
-        if (operation_end->before_steps != before_steps || awaits_pods ||
-            cancel_if_of_predecessor(controller, group, operation_end->kind))
+    EACH (end, decision->ends, decision->end_count) {
+        bool awaits_pods = group->set->waits_for_pods && str_equal(end->kind, "adopt");
+        if (end->before_steps != before_steps || awaits_pods ||
+            cancel_if_of_predecessor(controller, group, end->kind))
             continue;
-        bool is_reverted = was_reverted(controller, group, operation_end);
-        gateway_end_operation(controller->gateway, operation_end->kind, KUBE_NEOSET, group->namespace,
-                              group->name, is_reverted ? "cancelled" : operation_end->outcome,
+        bool is_reverted = was_reverted(controller, group, end);
+        gateway_end_operation(controller->gateway, end->kind, KUBE_NEOSET, group->namespace, group->name,
+                              is_reverted ? "cancelled" : end->outcome,
                               is_reverted ? "the template was reverted before any pod was updated"
-                                          : operation_end->reason);
+                                          : end->reason);
     }
 }
 
@@ -66,7 +64,7 @@ static void take_open_operation(void *context, const struct journal_open_operati
 {
     struct end_search *search = context;
     if (!str_equal(operation->object, "NeoSet") || !str_equal(operation->name, search->group->name) ||
-        !str_equal(operation->namespace ? operation->namespace : "", search->group->namespace))
+        !str_equal(operation->namespace ?: "", search->group->namespace))
         return;
     APPEND(search->kinds, search->count, xstrdup(operation->action));
 }
@@ -121,7 +119,7 @@ static void drop_orphaned_helpers(struct controller *controller, const struct se
 /* The operations of a deleted NeoSet end when their open steps are closed. */
 void follow_set_gone(struct controller *controller, struct set_group *group)
 {
-    struct set_state *state = controller_state_of(group);
+    (void)controller_state_of(group);
     drop_orphaned_helpers(controller, group);
     gateway_settle_unwanted(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     follow_drop_waits(controller, group);
@@ -139,7 +137,6 @@ void follow_set_gone(struct controller *controller, struct set_group *group)
     if (!is_over)
         return;
     controller_forget_refreshes(controller, group);
-    set_state_free(state);
-    group->state = NULL;
+    set_state_free(STEAL(group->state));
     cache_drop_if_empty(controller->store, group);
 }

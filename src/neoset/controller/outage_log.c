@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/controller/outage_log.h"
 
+#include "base/json_make.h"
 #include "journal/history.h"
 #include "neoset/controller/tracking.h"
 
@@ -51,13 +52,11 @@ static void log_loss(const struct controller *controller, const struct tracked_s
 {
     const char *workload = tracked->key + strcspn(tracked->key, "/") + 1;
     CLEANUP_FREE char *pod = xasprintf("%s-%d", workload, outage->ordinal);
-    CLEANUP_JSON cJSON *fields = json_new_object();
-    json_add_str(fields, "pod", pod);
-    json_add_str(fields, "reason", outage->reason ?: "");
-    json_add_str(fields, "node", outage->node ?: "");
     /* An outage that an earlier run journaled has no count of its own. */
-    json_add_int64(fields, "ready", outage->down_recorded ? tracked->outages.ready : outage->ready_at_down);
-    json_add_int64(fields, "replicas", tracked->replicas);
+    int ready = outage->down_recorded ? tracked->outages.ready : outage->ready_at_down;
+    CLEANUP_JSON cJSON *fields =
+        json_make("{pod: %s, reason: %s, node: %s, ready: %d, replicas: %d}", pod, outage->reason ?: "",
+                  outage->node ?: "", ready, tracked->replicas);
     if (outage->is_flapping || is_flapping(count))
         json_add_bool(fields, "flapping", true);
     write_line(controller, tracked, "workload degraded", outage->down_us, fields);

@@ -83,11 +83,11 @@ static void write_note(struct controller *controller, const struct set_group *gr
                         ? trouble_operation(manager_services(controller->manager)->troubles, "Pod",
                                             group->namespace, name)
                         : 0;
-    operation = first ? first : operation;
+    operation = first ?: operation;
     bool crashes_in_rollout = operation && outage->has_exit_code &&
                               operation == tracking_open_operation(controller, group, "rollout");
     if (crashes_in_rollout &&
-        tracking_runs_replaced_release(controller, group, tracking_find_pod(group, outage->ordinal)))
+        tracking_runs_replaced_release(controller, group, cache_find_pod(group, outage->ordinal)))
         json_add_int64(detail, HISTORY_PREDATES, operation);
     outage->has_operation |= operation != 0;
     /* A `down` note is repeated only to name its operation. */
@@ -141,6 +141,17 @@ static bool rollout_explains(const struct controller *controller, const struct s
     return !kubelet_reason_is_disruption(failover->reason); /* such as an eviction in mid-rollout */
 }
 
+static int64_t note_about_set(struct controller *controller, const struct set_group *group, int64_t operation,
+                              const char *action, const cJSON *detail)
+{
+    struct journal_entry note = {.operation = operation,
+                                 .action = action,
+                                 .object = "NeoSet",
+                                 .namespace = group->namespace,
+                                 .name = group->name};
+    return journal_note(controller->journal, note, detail);
+}
+
 static void write_failover_note(struct controller *controller, const struct set_group *group,
                                 const struct tracked_set *tracked, struct outage *failover, bool is_up)
 {
@@ -153,14 +164,8 @@ static void write_failover_note(struct controller *controller, const struct set_
         failover->has_operation =
             operation && (failover->was_updating ? rollout_explains(controller, group, failover)
                                                  : eviction_explains(group, failover));
-    failover->note_seq = journal_note(
-        controller->journal,
-        (struct journal_entry){.operation = failover->has_operation ? operation : 0,
-                               .action = is_up ? HISTORY_NOTE_PRIMARY_UP : HISTORY_NOTE_PRIMARY_DOWN,
-                               .object = "NeoSet",
-                               .namespace = group->namespace,
-                               .name = group->name},
-        detail);
+    failover->note_seq = note_about_set(controller, group, failover->has_operation ? operation : 0,
+                                        is_up ? HISTORY_NOTE_PRIMARY_UP : HISTORY_NOTE_PRIMARY_DOWN, detail);
 }
 
 static void write_overlap_note(struct controller *controller, const struct set_group *group,
@@ -169,13 +174,8 @@ static void write_overlap_note(struct controller *controller, const struct set_g
     CLEANUP_JSON cJSON *detail = describe(controller, group, tracked, overlap, is_end);
     if (overlap->primaries)
         json_add_str(detail, HISTORY_TO, overlap->primaries);
-    overlap->note_seq = journal_note(
-        controller->journal,
-        (struct journal_entry){.action = is_end ? HISTORY_NOTE_OVERLAP_END : HISTORY_NOTE_OVERLAP,
-                               .object = "NeoSet",
-                               .namespace = group->namespace,
-                               .name = group->name},
-        detail);
+    overlap->note_seq = note_about_set(controller, group, 0,
+                                       is_end ? HISTORY_NOTE_OVERLAP_END : HISTORY_NOTE_OVERLAP, detail);
 }
 
 void controller_record_outages(struct controller *controller, const struct set_group *group)

@@ -51,8 +51,7 @@ static void restore_outage(struct tracked_set *tracked, struct outages *outages,
 
 static void restore_failover(struct controller *controller, const struct journal_entry *note, bool is_overlap)
 {
-    CLEANUP_JSON cJSON *detail = NULL;
-    (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);
+    CLEANUP_JSON cJSON *detail = object_parse(note->detail);
     CLEANUP_FREE char *key = xasprintf("%s/%s", note->namespace, note->name);
     struct tracked_set *tracked = tracking_need(controller, key);
     const char *from = json_str(detail, HISTORY_FROM);
@@ -104,9 +103,7 @@ static void restore(void *context, const struct journal_entry *note)
         return;
     CLEANUP_FREE char *key = xasprintf("%s/%.*s", note->namespace, (int)length, note->name);
     struct tracked_set *tracked = tracking_need(context, key);
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (is_down)
-        (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);
+    CLEANUP_JSON cJSON *detail = is_down ? object_parse(note->detail) : NULL;
     restore_outage(tracked, &tracked->outages, ordinal, note, detail);
 }
 

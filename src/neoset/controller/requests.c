@@ -59,9 +59,8 @@ static void asked_free(struct asked *asked)
 void follow_forget_asked(struct controller *controller)
 {
     struct asked *asked = NULL, *next = NULL;
-    DL_FOREACH_SAFE (controller->asked, asked, next) {
+    DL_FOREACH_SAFE (controller->asked, asked, next)
         asked_free(asked);
-    }
 }
 
 /* The request's group if it still has controller state, else NULL. Its NeoSet may have been deleted or
@@ -184,8 +183,7 @@ void follow_status(struct controller *controller, struct set_group *group, struc
         return;
     }
     remember_urgent_fields(state, json_get(status_patch, "status"));
-    free(state->status_sent);
-    state->status_sent = xstrdup(decision->summary);
+    str_replace(&state->status_sent, decision->summary);
     state->status_sent_boot_us = now_us;
     state->status_kept = false;
     struct asked *asked = asked_make(controller, group, NULL);
@@ -208,24 +206,29 @@ void follow_status(struct controller *controller, struct set_group *group, struc
 
 /* --- the dry run of a template -------------------------------------------------------------------------- */
 
+/* Ends a dry run of either kind. One that has failed delays the next. */
+static void end_dry_run(const struct asked *asked, struct set_group *group, bool has_failed,
+                        const struct kube_answer *response)
+{
+    struct env *env = asked->controller->env;
+    struct set_state *state = group->state;
+    if (has_failed)
+        state->dry_run_not_before_boot_us =
+            env_boot_us(env) + kube_backoff_us(env, state->dry_run_failures++, response->retry_after_us);
+    else
+        state->dry_run_failures = 0;
+    state->dry_run_ask = 0;
+    loop_wake(asked->controller->loop, group->key);
+}
+
 static void dry_run_done(void *context, const struct kube_answer *response)
 {
     struct asked *asked = context;
-    struct controller *controller = asked->controller;
     struct set_group *group = asked_group(asked);
-    struct set_state *state = group ? group->state : NULL;
-    if (state && state->dry_run_ask == asked->number) {
-        int64_t now_us = env_boot_us(controller->env);
-        state->dry_run_ask = 0;
-        enum dry_run_state result =
-            dry_run_note_template(group->observed, asked->revision, asked->pod, response, now_us);
-        if (result == DRY_RUN_INCOMPLETE)
-            state->dry_run_not_before_boot_us =
-                now_us +
-                kube_backoff_us(controller->env, state->dry_run_failures++, response->retry_after_us);
-        else
-            state->dry_run_failures = 0;
-        loop_wake(controller->loop, group->key);
+    if (group && controller_state_of(group)->dry_run_ask == asked->number) {
+        enum dry_run_state result = dry_run_note_template(group->observed, asked->revision, asked->pod,
+                                                          response, env_boot_us(asked->controller->env));
+        end_dry_run(asked, group, result == DRY_RUN_INCOMPLETE, response);
     }
     asked_free(asked);
 }
@@ -267,20 +270,6 @@ static void send_admission_dry_run(struct asked *asked, const struct set_group *
     unjournaled_write(asked->controller->unjournaled, &request, admission_done, asked);
 }
 
-static void end_admission(const struct asked *asked, struct set_group *group, enum admission_state result,
-                          const struct kube_answer *response)
-{
-    struct env *env = asked->controller->env;
-    struct set_state *state = group->state;
-    if (result == ADMISSION_FAILING)
-        state->dry_run_not_before_boot_us =
-            env_boot_us(env) + kube_backoff_us(env, state->dry_run_failures++, response->retry_after_us);
-    else
-        state->dry_run_failures = 0;
-    state->dry_run_ask = 0;
-    loop_wake(asked->controller->loop, group->key);
-}
-
 static void admission_done(void *context, const struct kube_answer *response)
 {
     struct asked *asked = context;
@@ -292,7 +281,7 @@ static void admission_done(void *context, const struct kube_answer *response)
             send_admission_dry_run(asked, group);
             return;
         }
-        end_admission(asked, group, result, response);
+        end_dry_run(asked, group, result == ADMISSION_FAILING, response);
     }
     asked_free(asked);
 }

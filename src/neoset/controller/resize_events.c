@@ -21,7 +21,7 @@ struct event_list {
 void follow_forget_resize_events(struct set_state *state)
 {
     struct event_list *list = STEAL(state->resize_events);
-    if (list && list->call)
+    if (list)
         kube_call_cancel(list->controller->client, &list->call);
     free(list);
 }
@@ -40,10 +40,7 @@ static void listed(void *context, const struct kube_answer *response)
 
 static bool has_claim_at_driver(const struct neoset_snapshot *snapshot)
 {
-    for (size_t i = 0; i < snapshot->claim_count; i++)
-        if (snapshot->claims[i]->attempted_size)
-            return true;
-    return false;
+    return ANY(claim, snapshot->claims, snapshot->claim_count, (*claim)->attempted_size);
 }
 
 void follow_resize_events(struct controller *controller, struct set_group *group,

@@ -56,8 +56,6 @@ int64_t tracking_open_operation(const struct controller *controller, const struc
 /* Whether a PVC of this ordinal is terminating; with a negative one, of any ordinal. */
 bool tracking_has_terminating_claim(const struct controller *controller, const struct set_group *group,
                                     int ordinal);
-/* NULL if it is missing. */
-const struct cached_pod *tracking_find_pod(const struct set_group *group, int ordinal);
 /* Whether the pod, which may be NULL, is on a revision that the NeoSet's rollout takes back. */
 bool tracking_runs_replaced_release(const struct controller *controller, const struct set_group *group,
                                     const struct cached_pod *pod);

@@ -23,7 +23,7 @@ static const struct cached_revision *rollout_origin(const struct plan *plan)
 {
     const struct neoset_snapshot *snapshot = plan->snapshot;
     if (!plan->template_revision || !str_equal(plan->template_revision->name, plan->stored.current_revision))
-        return revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.current_revision);
+        return plan_find_revision(plan, plan->stored.current_revision);
     const struct cached_revision *newest = NULL;
     for (size_t i = 0; i < snapshot->revision_count; i++)
         if (snapshot->revisions[i] != plan->template_revision &&
@@ -53,9 +53,8 @@ static void name_rollout(const struct plan *plan, struct step_request *request)
 static char *sizes_text(const struct cached_set *set)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < set->claim_template_count; i++)
-        buf_addf(&text, "%s%s %s", i ? ", " : "", set->claim_templates[i].name,
-                 set->claim_templates[i].size ? set->claim_templates[i].size : "?");
+    EACH (template, set->claim_templates, set->claim_template_count)
+        buf_addf(&text, "%s%s %s", text.length ? ", " : "", template->name, template->size ?: "?");
     return buf_take(&text);
 }
 
@@ -90,8 +89,7 @@ struct step_request *plan_pod_request(const struct plan *plan, enum step_kind ki
 static bool was_rejected_recently(struct plan *plan, const struct step_request *request,
                                   enum message_priority priority)
 {
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, request->resource, request->name, request->kind);
+    const struct refusal *refusal = plan_refusal(plan, request->resource, request->name, request->kind);
     if (!refusal || !str_equal(refusal->fingerprint, request->fingerprint))
         return false;
     bool not_kept = str_equal(refusal->reason, REFUSAL_NOT_KEPT);
@@ -147,9 +145,11 @@ static bool stops_unchecked_pod(const struct plan *plan, const struct step_reque
 {
     bool stops =
         request->resource == KUBE_POD && (request->lowers_availability || request->kind == STEP_DELETE);
-    for (size_t i = 0; stops && i < plan->slot_count; i++)
-        if (slot_is_live(&plan->slots[i]) && str_equal(plan->slots[i].pod->name, request->name))
-            return !plan->slots[i].may_stop;
+    if (!stops)
+        return false;
+    EACH (slot, plan->slots, plan->slot_count)
+        if (slot_is_live(slot) && str_equal(slot->pod->name, request->name))
+            return !slot->may_stop;
     return false;
 }
 
@@ -170,8 +170,8 @@ static bool may_submit(struct plan *plan, const struct step_request *request,
     bool has_preconditions = text_is_filled(request->uid) && text_is_filled(request->version);
     if (!step_creates(request->kind) && !has_preconditions)
         return false;
-    if (plan->out->step_count == STEPS_MAX ||
-        is_written_already(plan, request)) /* a later reconcile does it */
+    /* A later reconcile does it. */
+    if (plan->out->step_count == STEPS_MAX || is_written_already(plan, request))
         return false;
     /* A full disk must not keep a pod out of service. */
     return request->restores_service || !plan_journal_is_full(plan);

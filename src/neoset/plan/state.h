@@ -126,6 +126,19 @@ struct plan {
     const char *reason; /* of the condition that the message sets, if it has its own; static */
 };
 
+/* One of the NeoSet's own revisions, or NULL. */
+static inline const struct cached_revision *plan_find_revision(const struct plan *plan, const char *name)
+{
+    return revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, name);
+}
+
+/* The last rejection of a step of this kind on the object, or NULL. */
+static inline const struct refusal *plan_refusal(const struct plan *plan, enum kube_resource resource,
+                                                 const char *name, enum step_kind kind)
+{
+    return observed_refusal(plan->snapshot->observed, resource, name, kind);
+}
+
 /* Observes the snapshot. */
 void plan_begin(struct plan *plan, const struct neoset_snapshot *snapshot, struct neoset_decision *out);
 /* Frees what the tasks have put into the plan, but not its decision. */

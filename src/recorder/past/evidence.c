@@ -75,10 +75,14 @@ void evidence_add_set(struct evidence *evidence, const cJSON *object)
     set->created_us = kube_object_created_us(object);
     set->scaled_us = kube_object_generation(object) == 1 ? set->created_us : INT64_MAX;
     /* An entry of the scale subresource has no time. */
-    const cJSON *entries = json_get(object, "metadata", "managedFields");
-    JSON_EACH (entry, entries)
+    JSON_EACH (entry, json_get(object, "metadata", "managedFields"))
         if (json_get(entry, "fieldsV1", "f:spec", "f:replicas"))
             set->scaled_us = MIN(set->scaled_us, time_of(entry, "time") ?: INT64_MAX);
+}
+
+static const char *first_image(const cJSON *pod)
+{
+    return json_str(json_first(json_get(pod, "spec", "containers")), "image");
 }
 
 static struct past_container read_container(const cJSON *spec, const cJSON *status)
@@ -102,18 +106,14 @@ static struct past_container read_container(const cJSON *spec, const cJSON *stat
 
 static void add_containers(struct evidence *evidence, struct past_pod *pod, const cJSON *object, bool is_init)
 {
-    const cJSON *specs = json_path(object, "spec", is_init ? "initContainers" : "containers", NULL);
     const cJSON *statuses =
-        json_path(object, "status", is_init ? "initContainerStatuses" : "containerStatuses", NULL);
-    const cJSON *status = NULL;
-    JSON_EACH (spec, specs) {
+        json_get(object, "status", is_init ? "initContainerStatuses" : "containerStatuses");
+    JSON_EACH (spec, json_get(object, "spec", is_init ? "initContainers" : "containers")) {
         /* Of the init containers, only a native sidecar keeps running and counts for Ready. */
-        if (is_init && !str_equal(json_str(spec, "restartPolicy"), "Always"))
+        if (is_init && !object_is_sidecar(spec))
             continue;
         const char *name = json_str(spec, "name") ?: "";
-        cJSON_ArrayForEach (status, statuses)
-            if (str_equal(json_str(status, "name"), name))
-                break;
+        const cJSON *status = JSON_FIND(each, statuses, str_equal(json_str(each, "name"), name));
         if (pod->container_count < CONTAINERS_MAX)
             APPEND(pod->containers, pod->container_count, read_container(spec, status))->name =
                 arena_copy_text(&evidence->arena, name);
@@ -126,8 +126,7 @@ void evidence_read_containers(struct evidence *evidence, struct past_pod *pod, c
     pod->container_count = 0;
     add_containers(evidence, pod, object, false);
     add_containers(evidence, pod, object, true);
-    const cJSON *specs = json_get(object, "spec", "containers");
-    CLEANUP_FREE char *image = redact_image(json_str(specs ? specs->child : NULL, "image"));
+    CLEANUP_FREE char *image = redact_image(first_image(object));
     pod->image = arena_copy_text(&evidence->arena, image);
 }
 
@@ -194,10 +193,11 @@ static struct past_event classify(const char *reason, const struct event_facts *
     struct past_event event = {
         .count = MIN(facts->count, COUNT_MAX), .first_us = facts->first_us, .last_us = facts->last_us};
     const char *message = facts->message;
-    for (size_t i = ARRAY_SIZE(kinds); i-- > 0;)
-        if (str_equal(reason, kinds[i].reason) && str_starts_with(message, kinds[i].prefix)) {
-            event.kind = kinds[i].kind;
-            event.reason = kinds[i].trouble;
+    EACH (row, kinds, ARRAY_SIZE(kinds))
+        if (str_equal(reason, row->reason) && str_starts_with(message, row->prefix)) {
+            event.kind = row->kind;
+            event.reason = row->trouble;
+            break;
         }
     if (str_equal(reason, "Killing") &&
         (strstr(message, " definition changed") || strstr(message, " resize ")))
@@ -262,12 +262,8 @@ static void take_image(struct past_pod *pod, const char *message)
 
 bool evidence_fits_template(const struct past_pod *pod, const cJSON *template)
 {
-    const cJSON *first = json_get(template, "spec", "containers");
-    uint64_t hash = text_hash64(json_str(first ? first->child : NULL, "image") ?: "");
-    for (size_t i = 0; i < ARRAY_SIZE(pod->pulled_hashes); i++)
-        if (pod->pulled_hashes[i] == hash)
-            return true;
-    return false;
+    uint64_t hash = text_hash64(first_image(template) ?: "");
+    return ANY(pulled, pod->pulled_hashes, ARRAY_SIZE(pod->pulled_hashes), *pulled == hash);
 }
 
 static void add_event_of_pod(struct evidence *evidence, struct past_pod *pod, const cJSON *object,
@@ -393,7 +389,7 @@ void evidence_order_pods(const struct evidence *evidence, struct past_member *me
     if (member->pod_count == 0)
         return;
     SORT(member->pods, member->pod_count, by_birth);
-    for (struct past_pod *pod = member->pods; pod < member->pods + member->pod_count; pod++)
+    EACH_MUTABLE (pod, member->pods, member->pod_count)
         pod->has_birth |= (pod > member->pods && birth_order_us(pod)) ||
                           (pod->exists && pod->since_us >= evidence->events_us);
     EACH (taint, member->taints.items, member->taints.count) {
@@ -439,28 +435,23 @@ void evidence_forget_events(struct evidence *evidence)
     }
 }
 
-static void members_free(struct past_member *table)
+static void member_free(struct past_member *member)
 {
-    struct past_member *member = table;
-    HASH_CLEAR(hh, table);
-    for (struct past_member *next = NULL; member; member = next) {
-        next = member->hh.next;
-        EACH (pod, member->pods, member->pod_count)
-            free(pod->containers);
-        free(member->pods);
-        free(member);
-    }
+    EACH (pod, member->pods, member->pod_count)
+        free(pod->containers);
+    free(member->pods);
+    free(member);
+}
+
+static void set_free(struct past_set *set)
+{
+    FREE_TABLE(set->members, member_free);
+    free(set);
 }
 
 void evidence_done(struct evidence *evidence)
 {
     evidence_forget_events(evidence);
-    struct past_set *set = evidence->sets;
-    HASH_CLEAR(hh, evidence->sets);
-    for (struct past_set *next = NULL; set; set = next) {
-        next = set->hh.next;
-        members_free(set->members);
-        free(set);
-    }
+    FREE_TABLE(evidence->sets, set_free);
     arena_done(&evidence->arena);
 }

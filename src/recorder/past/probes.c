@@ -28,11 +28,9 @@ static bool continues(const struct past_event *series, const struct past_event *
 struct past_events probes_find_series(const struct past_pod *pod, const struct past_container *container)
 {
     struct past_events all = {0};
-    for (size_t i = 0; container->period_us && i < pod->events.count; i++) {
-        const struct past_event *each = &pod->events.items[i];
-        if (each->kind == PAST_UNREADY && str_equal(each->target, container->name))
-            APPEND(all.items, all.count, *each);
-    }
+    EACH (event, pod->events.items, pod->events.count)
+        if (container->period_us && event->kind == PAST_UNREADY && str_equal(event->target, container->name))
+            APPEND(all.items, all.count, *event);
     SORT(all.items, all.count, by_first);
     size_t kept = 0;
     for (size_t i = 0; i < all.count; i++) {

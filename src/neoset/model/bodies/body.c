@@ -63,10 +63,8 @@ void body_restore_identity(cJSON *labels, const struct cached_pod *pod)
 void body_add_gate(cJSON *spec, const char *type)
 {
     cJSON *gates = json_get(spec, "readinessGates");
-    JSON_EACH (item, gates) {
-        if (str_equal(json_str(item, "conditionType"), type))
-            return;
-    }
+    if (JSON_ANY(gate, gates, str_equal(json_str(gate, "conditionType"), type)))
+        return;
     if (!cJSON_IsArray(gates)) {
         json_remove(spec, "readinessGates");
         gates = json_add_array(spec, "readinessGates");
@@ -86,10 +84,8 @@ static void add_claim_volumes(cJSON *spec, const struct cached_set *set, int ord
                                             claim_template->name, claim));
     }
     JSON_EACH (own, json_get(spec, "volumes")) {
-        bool replaced = false;
-        EACH (claim_template, set->claim_templates, set->claim_template_count)
-            replaced = replaced || str_equal(json_str(own, "name"), claim_template->name);
-        if (!replaced)
+        const char *name = json_str(own, "name");
+        if (!ANY(claim, set->claim_templates, set->claim_template_count, str_equal(claim->name, name)))
             json_append_item(volumes, json_copy(own));
     }
     json_set_item(spec, "volumes", volumes);
@@ -98,22 +94,9 @@ static void add_claim_volumes(cJSON *spec, const struct cached_set *set, int ord
 /* The members of ObjectMeta that a pod does not get from its template. */
 static bool is_set_per_pod(const char *key)
 {
-    static const char *const own[] = {"name",
-                                      "generateName",
-                                      "namespace",
-                                      "selfLink",
-                                      "uid",
-                                      "resourceVersion",
-                                      "generation",
-                                      "creationTimestamp",
-                                      "deletionTimestamp",
-                                      "deletionGracePeriodSeconds",
-                                      "ownerReferences",
-                                      "managedFields"};
-    for (size_t i = 0; i < ARRAY_SIZE(own); i++)
-        if (str_equal(own[i], key))
-            return true;
-    return false;
+    return IS_ONE_OF(key, "name", "generateName", "namespace", "selfLink", "uid", "resourceVersion",
+                     "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
+                     "ownerReferences", "managedFields");
 }
 
 /* Copies labels, annotations and finalizers. Unknown fields are copied too, so that the API server reports
@@ -146,7 +129,7 @@ cJSON *body_pod(const struct cached_set *set, const char *template_text, const c
                 const char *name)
 {
     CLEANUP_FREE char *own_name = body_pod_name(set, ordinal);
-    cJSON *pod = body_pod_from_template(set, template_text, name ? name : own_name);
+    cJSON *pod = body_pod_from_template(set, template_text, name ?: own_name);
     cJSON *spec = json_get(pod, "spec");
     /* The name is fixed. But Istio and Cilium name a pod's workload by its owner only if this is set too. */
     CLEANUP_FREE char *prefix = xasprintf("%s-", set->name);
@@ -192,8 +175,7 @@ cJSON *body_claim(const struct cached_set *set, const struct claim_template *tem
     }
     cJSON *owners = json_get(metadata, "ownerReferences");
     if (set->spec.delete_claims_with_set)
-        json_append_item(owners ? owners : json_add_array(metadata, "ownerReferences"),
-                         body_owner_set(set, false));
+        json_append_item(owners ?: json_add_array(metadata, "ownerReferences"), body_owner_set(set, false));
     const cJSON *spec = json_get(tree, "spec");
     json_add_item(claim, "spec", cJSON_IsObject(spec) ? json_copy(spec) : json_new_object());
     return claim;

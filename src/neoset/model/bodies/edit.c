@@ -18,8 +18,6 @@ static void copy_member(cJSON *to, const cJSON *from, const char *key)
 
 static void move_member(cJSON *to, cJSON *from, const char *key)
 {
-    if (!json_get(from, key))
-        return;
     copy_member(to, from, key);
     json_remove(from, key);
 }
@@ -61,7 +59,7 @@ static void copy_hooks(cJSON *settings, const cJSON *spec)
     static const char *const plain[] = {"timeoutSeconds", "afterReplacement", "primaryOnly", "fromContainer",
                                         "postponeExitCode"};
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
-        const cJSON *hook = json_path(spec, "hooks", hook_kind_text(kind), NULL);
+        const cJSON *hook = json_get(spec, "hooks", hook_kind_text(kind));
         const cJSON *template = json_get(hook, "template");
         if (!template && !json_get(hook, "fromContainer"))
             continue;
@@ -99,7 +97,7 @@ cJSON *edit_settings(const cJSON *spec)
         copy_member(claim_spec, json_get(template, "spec"), "storageClassName");
         copy_member(json_add_object(json_add_object(claim_spec, "resources"), "requests"),
                     json_get(template, "spec", "resources", "requests"), "storage");
-        claims = claims ? claims : json_add_array(settings, "volumeClaimTemplates");
+        claims = claims ?: json_add_array(settings, "volumeClaimTemplates");
         json_append_item(claims, claim);
     }
     return settings;
@@ -186,9 +184,8 @@ static void add_hook_images(cJSON *detail, const cJSON *before, const cJSON *aft
 {
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
         const char *hook = hook_kind_text(kind);
-        const cJSON *old_hook = json_path(before, "hooks", hook, NULL);
-        const cJSON *old = json_get(old_hook, "images"),
-                    *new = json_path(after, "hooks", hook, "images", NULL);
+        const cJSON *old_hook = json_get(before, "hooks", hook);
+        const cJSON *old = json_get(old_hook, "images"), *new = json_get(after, "hooks", hook, "images");
         if (old_hook && !old)
             continue; /* releases up to 0.4 stored none */
         JSON_EACH (image, new)
@@ -250,7 +247,7 @@ static bool omits_resource(const cJSON *containers, const char *name, enum resou
 {
     JSON_EACH (container, containers)
         if (str_equal(json_str(container, "name"), name))
-            return !json_path(container, "resources", resource_side(key), resource_name(key), NULL);
+            return !json_get(container, "resources", resource_side(key), resource_name(key));
     return false;
 }
 
@@ -263,7 +260,7 @@ static void spell_resources(cJSON *containers, const cJSON *written)
         cJSON *field = json_get(container, "resources");
         struct resources values = resources_read(field);
         for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
-            bool is_default = !json_path(field, resource_side(key), resource_name(key), NULL);
+            bool is_default = !json_get(field, resource_side(key), resource_name(key));
             if (values.milli[key] < 0 ||
                 (is_default && omits_resource(written, json_str(container, "name"), key)))
                 continue;
@@ -306,9 +303,8 @@ cJSON *edit_describe_template(const struct change *change, const cJSON *before)
 void edit_set_summary(cJSON *detail)
 {
     const cJSON *changes = json_get(detail, HISTORY_CHANGES);
-    const char *path = json_str(changes ? changes->child : NULL, HISTORY_PATH);
-    CLEANUP_FREE char *text =
-        xasprintf("%s%s", path ? path : "", cJSON_GetArraySize(changes) > 1 ? ", ..." : "");
+    const char *path = json_str(json_first(changes), HISTORY_PATH);
+    CLEANUP_FREE char *text = xasprintf("%s%s", path ?: "", cJSON_GetArraySize(changes) > 1 ? ", ..." : "");
     json_set_str(detail, HISTORY_FROM, "");
     json_set_str(detail, HISTORY_TO, text);
 }

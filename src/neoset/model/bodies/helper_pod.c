@@ -12,7 +12,7 @@ static const char *const sides[] = {"requests", "limits"};
 const cJSON *helper_find_container(const cJSON *spec, const char *key, const char *value)
 {
     const cJSON *container = object_find_item(json_get(spec, "containers"), key, value);
-    return container ? container : object_find_item(json_get(spec, "initContainers"), key, value);
+    return container ?: object_find_item(json_get(spec, "initContainers"), key, value);
 }
 
 bool helper_pulls_alike(const cJSON *one, const cJSON *other)

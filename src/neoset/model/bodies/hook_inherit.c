@@ -49,9 +49,8 @@ static char *field_value(const struct source *source, const char *path)
     const struct {
         const char *prefix, *value;
     } fields[] = {
-        {"metadata.labels", label ? json_path_str(metadata, "labels", label, NULL) : NULL},
-        {"metadata.annotations",
-         annotation ? json_path_str(metadata, "annotations", annotation, NULL) : NULL},
+        {"metadata.labels", json_str(metadata, "labels", label)},
+        {"metadata.annotations", json_str(metadata, "annotations", annotation)},
         {"metadata.uid", live ? live->uid : NULL},
         {"spec.nodeName", live ? live->node : NULL},
         {"status.podIP", live ? cached_pod_ip(live) : NULL},
@@ -59,7 +58,7 @@ static char *field_value(const struct source *source, const char *path)
     };
     EACH (field, fields, ARRAY_SIZE(fields))
         if (str_starts_with(path, field->prefix))
-            return xstrdup(field->value ? field->value : "");
+            return xstrdup(field->value ?: "");
     return str_equal(path, "metadata.name") ? xstrdup(json_str(metadata, "name")) : NULL;
 }
 
@@ -73,11 +72,9 @@ static char *resource_value(const struct source *source, const cJSON *reference)
     const cJSON *container = name && *name
                                  ? helper_find_container(json_get(source->pod, "spec"), "name", name)
                                  : source->container;
-    const cJSON *request = str_starts_with(path, "requests.")
-                               ? json_path(container, "resources", "requests", dot + 1, NULL)
-                               : NULL;
-    int64_t milli =
-        resource_read(request ? request : json_path(container, "resources", "limits", dot + 1, NULL));
+    const cJSON *request =
+        str_starts_with(path, "requests.") ? json_get(container, "resources", "requests", dot + 1) : NULL;
+    int64_t milli = resource_read(request ?: json_get(container, "resources", "limits", dot + 1));
     int64_t divisor = resource_read(json_get(reference, "divisor"));
     divisor = divisor > 0 ? divisor : 1000;
     int64_t rounded_up = (milli - 1) / divisor + 1;
@@ -208,7 +205,7 @@ void hook_inherit(cJSON *spec, const struct cached_set *set, const struct hook_r
     CLEANUP_JSON cJSON *pod = body_pod(set, has_container ? revision->template_text : set->template_text,
                                        revision ? revision->name : "", run->ordinal, NULL);
     struct source source = {pod, helper_find_container(json_get(pod, "spec"), "name", name), target->pod};
-    cJSON *hook = cJSON_GetArrayItem(json_get(spec, "containers"), 0);
+    cJSON *hook = json_first(json_get(spec, "containers"));
     inherit_fields(spec, hook, &source);
     inherit_variables(hook, &source);
     inherit_mounts(spec, hook, &source);

@@ -3,6 +3,7 @@
 
 #include "base/json_make.h"
 #include "kube/manifest.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/bodies/body.h"
 #include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"
@@ -12,25 +13,22 @@ static const char *const policies[] = {
 
 struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON *to, size_t *ret_count)
 {
-    static const char *const lists[] = {"containers", "initContainers"};
     const cJSON *old_spec = json_get(from, "spec"), *new_spec = json_get(to, "spec");
     bool alike = helper_pulls_alike(old_spec, new_spec);
     struct prefetch_image *images = NULL;
     *ret_count = 0;
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        JSON_EACH (container, json_get(new_spec, lists[i])) {
-            struct prefetch_image image = {json_str(container, "name"), json_str(container, "image"),
-                                           object_read_pull_policy(container)};
-            if (!image.container || !image.image)
-                continue;
-            const cJSON *old = helper_find_container(old_spec, "image", image.image);
-            /* An image that the old pod runs is on the node. But a change to Always needs the registry too.
-             */
-            bool is_on_node = alike && old;
-            if (is_on_node && (image.policy != PULL_ALWAYS || object_read_pull_policy(old) == PULL_ALWAYS))
-                continue;
-            APPEND(images, *ret_count, image);
-        }
+    JSON_EACH_OF_TWO (container, json_get(new_spec, "containers"), json_get(new_spec, "initContainers")) {
+        struct prefetch_image image = {json_str(container, "name"), json_str(container, "image"),
+                                       object_read_pull_policy(container)};
+        if (!image.container || !image.image)
+            continue;
+        const cJSON *old = helper_find_container(old_spec, "image", image.image);
+        /* An image that the old pod runs is on the node. But a change to Always needs the registry too.
+         */
+        bool is_on_node = alike && old;
+        if (is_on_node && (image.policy != PULL_ALWAYS || object_read_pull_policy(old) == PULL_ALWAYS))
+            continue;
+        APPEND(images, *ret_count, image);
     }
     return images;
 }
@@ -38,9 +36,9 @@ struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON
 bool prefetch_may_share_node(const cJSON *hook, const cJSON *workload)
 {
     const cJSON *spec = json_get(hook, "spec");
+    const cJSON *selector = json_get(workload, "spec", "nodeSelector");
     JSON_EACH (label, json_get(spec, "nodeSelector"))
-        if (!label->string || !str_equal(label->valuestring, json_path_str(workload, "spec", "nodeSelector",
-                                                                           label->string, NULL)))
+        if (!label->string || !str_equal(label->valuestring, json_str(selector, label->string)))
             return false;
     return !json_str(spec, "nodeName") && !json_get(spec, "affinity", "nodeAffinity");
 }
@@ -85,7 +83,7 @@ static void imitate_labels(cJSON *labels, const struct cached_set *set, const cJ
     JSON_EACH (label, json_get(template, "metadata", "labels")) {
         if (!label->string || object_find_item(json_get(selector, "matchExpressions"), "key", label->string))
             continue;
-        bool selects = json_path(selector, "matchLabels", label->string, NULL) != NULL;
+        bool selects = json_get(selector, "matchLabels", label->string) != NULL;
         json_set_item(labels, label->string, selects ? json_new_str("neoset-prefetch") : json_copy(label));
     }
 }

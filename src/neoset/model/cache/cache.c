@@ -52,7 +52,7 @@ struct set_group *cache_need_group(struct neoset_cache *cache, const char *names
         return group;
     group = xcalloc(1, sizeof(*group));
     group->key = cache_group_key(namespace, name);
-    group->namespace = xstrdup(namespace ? namespace : "");
+    group->namespace = xstrdup(namespace ?: "");
     group->name = xstrdup(name);
     HASH_ADD_KEYPTR(hh, cache->groups, group->key, strlen(group->key), group);
     return group;
@@ -342,10 +342,9 @@ bool cache_is_swept(uint32_t seen, uint32_t mark, const char *version, const cha
 static void sweep_sets(struct neoset_cache *cache, uint32_t mark, const char *list_version)
 {
     struct set_group *group = NULL, *next = NULL;
-    HASH_ITER (hh, cache->groups, group, next) {
+    HASH_ITER (hh, cache->groups, group, next)
         if (group->set && cache_is_swept(group->set_mark, mark, group->set->version, list_version))
             remove_set(cache, group);
-    }
 }
 
 void cache_sweep(struct neoset_cache *cache, enum kube_resource resource, uint32_t mark,
@@ -358,17 +357,15 @@ void cache_sweep(struct neoset_cache *cache, enum kube_resource resource, uint32
         cache_sweep_users(cache, resource, mark);
     } else if (resource == KUBE_CLAIM) {
         struct claim_slot *slot = NULL, *next = NULL;
-        HASH_ITER (hh, cache->claims, slot, next) {
+        HASH_ITER (hh, cache->claims, slot, next)
             if (cache_is_swept(slot->mark, mark, slot->cached->version, list_version))
                 cache_remove_claim(cache, slot);
-        }
     } else if (resource == KUBE_REVISION) {
         cache_sweep_users(cache, resource, mark);
         struct revision_slot *slot = NULL, *next = NULL;
-        HASH_ITER (hh, cache->revisions, slot, next) {
+        HASH_ITER (hh, cache->revisions, slot, next)
             if (cache_is_swept(slot->mark, mark, slot->cached->version, list_version))
                 cache_lose_revision(cache, slot);
-        }
     }
 }
 
@@ -377,10 +374,8 @@ static void forget_deleted(struct set_group *group, enum kube_resource resource)
 {
     for (size_t i = 0; resource == KUBE_POD && i < GONE_UIDS; i++)
         str_replace(&group->gone_uids[i], NULL);
-    for (size_t i = 0; resource == KUBE_REVISION && i < LOST_REVISIONS; i++) {
-        cached_revision_free(group->lost[i]);
-        group->lost[i] = NULL;
-    }
+    for (size_t i = 0; resource == KUBE_REVISION && i < LOST_REVISIONS; i++)
+        cached_revision_free(STEAL(group->lost[i]));
 }
 
 void cache_forget(struct neoset_cache *cache, enum kube_resource resource)
@@ -402,16 +397,6 @@ struct neoset_cache *cache_make(void (*changed)(void *context, struct set_group 
     return cache;
 }
 
-static void free_selectors(struct neoset_cache *cache)
-{
-    struct selector_slot *slot = cache->selectors, *next = NULL;
-    HASH_CLEAR(hh, cache->selectors);
-    for (; slot; slot = next) {
-        next = slot->hh.next;
-        selector_free(slot);
-    }
-}
-
 static void free_groups(struct neoset_cache *cache)
 {
     struct set_group *group = cache->groups, *next = NULL;
@@ -426,7 +411,7 @@ void cache_free(struct neoset_cache *cache)
 {
     if (!cache)
         return;
-    free_selectors(cache);
+    FREE_TABLE(cache->selectors, selector_free);
     free_groups(cache);
     cache_free_claims(cache);
     cache_free_users(&cache->mounts);

@@ -116,6 +116,8 @@ struct set_group *cache_find_group(const struct neoset_cache *cache, const char 
 struct set_group *cache_find_key(const struct neoset_cache *cache, const char *key);
 /* Creates the group if it does not exist. */
 struct set_group *cache_need_group(struct neoset_cache *cache, const char *namespace, const char *name);
+/* The workload pod with this ordinal, or NULL. */
+const struct cached_pod *cache_find_pod(const struct set_group *group, int ordinal);
 /* Frees the group if it has no NeoSet, pod or controller state. */
 void cache_drop_if_empty(struct neoset_cache *cache, struct set_group *group);
 const struct cached_claim *cache_find_claim(const struct neoset_cache *cache, const char *namespace,

@@ -15,8 +15,8 @@ void cache_notify_claim_changed(struct neoset_cache *cache, const char *namespac
     }
 }
 
-const struct claimant_slot *cache_find_claims(const struct neoset_cache *cache, const char *namespace,
-                                              const char *set_name)
+static struct claimant_slot *find_claimant(const struct neoset_cache *cache, const char *namespace,
+                                           const char *set_name)
 {
     CLEANUP_FREE char *key = cache_group_key(namespace, set_name);
     struct claimant_slot *claimant = NULL;
@@ -24,14 +24,18 @@ const struct claimant_slot *cache_find_claims(const struct neoset_cache *cache, 
     return claimant;
 }
 
+const struct claimant_slot *cache_find_claims(const struct neoset_cache *cache, const char *namespace,
+                                              const char *set_name)
+{
+    return find_claimant(cache, namespace, set_name);
+}
+
 static void link_claimant(struct neoset_cache *cache, const char *set_name, struct claim_slot *slot)
 {
-    CLEANUP_FREE char *key = cache_group_key(slot->cached->namespace, set_name);
-    struct claimant_slot *claimant = NULL;
-    HASH_FIND_STR(cache->claimants, key, claimant);
+    struct claimant_slot *claimant = find_claimant(cache, slot->cached->namespace, set_name);
     if (!claimant) {
         claimant = xcalloc(1, sizeof(*claimant));
-        claimant->key = STEAL(key);
+        claimant->key = cache_group_key(slot->cached->namespace, set_name);
         HASH_ADD_KEYPTR(hh, cache->claimants, claimant->key, strlen(claimant->key), claimant);
     }
     APPEND(claimant->items, claimant->count, slot);
@@ -46,9 +50,7 @@ static void claimant_free(struct claimant_slot *claimant)
 
 static void unlink_claimant(struct neoset_cache *cache, const char *set_name, const struct claim_slot *slot)
 {
-    CLEANUP_FREE char *key = cache_group_key(slot->cached->namespace, set_name);
-    struct claimant_slot *claimant = NULL;
-    HASH_FIND_STR(cache->claimants, key, claimant);
+    struct claimant_slot *claimant = find_claimant(cache, slot->cached->namespace, set_name);
     ENSURE(claimant != NULL);
     for (size_t i = 0; i < claimant->count; i++)
         if (claimant->items[i] == slot)
@@ -133,18 +135,8 @@ void cache_remove_claim(struct neoset_cache *cache, struct claim_slot *slot)
 
 void cache_free_claims(struct neoset_cache *cache)
 {
-    struct claimant_slot *claimant = cache->claimants, *next_claimant = NULL;
-    HASH_CLEAR(hh, cache->claimants);
-    for (; claimant; claimant = next_claimant) {
-        next_claimant = claimant->hh.next;
-        claimant_free(claimant);
-    }
-    struct claim_slot *slot = cache->claims, *next = NULL;
-    HASH_CLEAR(hh, cache->claims);
-    for (; slot; slot = next) {
-        next = slot->hh.next;
-        claim_slot_free(slot);
-    }
+    FREE_TABLE(cache->claimants, claimant_free);
+    FREE_TABLE(cache->claims, claim_slot_free);
 }
 
 static struct owner_slot *find_owner(const struct neoset_cache *cache, const char *uid)
@@ -180,8 +172,7 @@ const struct owner_slot *cache_find_orphans(const struct neoset_cache *cache, co
 /* The key for orphans cannot collide with a uid, because no uid begins with a slash. */
 static char *owner_key(const struct cached_revision *cached)
 {
-    return cached->owner_uid ? xstrdup(cached->owner_uid)
-                             : xasprintf("/%s", cached->namespace ? cached->namespace : "");
+    return cached->owner_uid ? xstrdup(cached->owner_uid) : xasprintf("/%s", cached->namespace ?: "");
 }
 
 static void link_owner(struct neoset_cache *cache, struct revision_slot *slot)
@@ -249,7 +240,7 @@ static void revision_slot_free(struct revision_slot *slot)
     free(slot);
 }
 
-void cache_remove_revision(struct neoset_cache *cache, struct revision_slot *slot)
+static void remove_revision(struct neoset_cache *cache, struct revision_slot *slot)
 {
     HASH_DEL(cache->revisions, slot);
     unlink_owner(cache, slot);
@@ -294,7 +285,7 @@ void cache_take_revision(struct neoset_cache *cache, const cJSON *object, uint32
         return;
     cache_note_statefulset(cache, object, true, mark);
     if (slot)
-        cache_remove_revision(cache, slot);
+        remove_revision(cache, slot);
     if (!is_ours)
         return;
     struct cached_revision *cached = cached_revision_make(cache->pool, object);
@@ -311,16 +302,6 @@ void cache_take_revision(struct neoset_cache *cache, const cJSON *object, uint32
 
 void cache_free_revisions(struct neoset_cache *cache)
 {
-    struct owner_slot *owner = cache->owners, *next_owner = NULL;
-    HASH_CLEAR(hh, cache->owners);
-    for (; owner; owner = next_owner) {
-        next_owner = owner->hh.next;
-        owner_free(owner);
-    }
-    struct revision_slot *slot = cache->revisions, *next = NULL;
-    HASH_CLEAR(hh, cache->revisions);
-    for (; slot; slot = next) {
-        next = slot->hh.next;
-        revision_slot_free(slot);
-    }
+    FREE_TABLE(cache->owners, owner_free);
+    FREE_TABLE(cache->revisions, revision_slot_free);
 }

@@ -33,8 +33,7 @@ void cache_remove_claim(struct neoset_cache *cache, struct claim_slot *slot);
 void cache_take_revision(struct neoset_cache *cache, const cJSON *object, uint32_t mark);
 struct revision_slot *cache_find_revision_slot(const struct neoset_cache *cache, const char *namespace,
                                                const char *name);
-void cache_remove_revision(struct neoset_cache *cache, struct revision_slot *slot);
-/* The same for a deleted revision, which moves to its group's `lost`. */
+/* Removes a deleted revision, which moves to its group's `lost`. */
 void cache_lose_revision(struct neoset_cache *cache, struct revision_slot *slot);
 void cache_free_claims(struct neoset_cache *cache);
 void cache_free_revisions(struct neoset_cache *cache);

@@ -6,15 +6,7 @@
 /* The index of the first pod with this ordinal or a higher one. */
 static size_t pod_index(const struct set_group *group, int ordinal)
 {
-    size_t low = 0, high = group->pod_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (group->pods[middle].cached->ordinal < ordinal)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return COUNT_LEADING(group->pods, group->pod_count, slot, slot->cached->ordinal < ordinal);
 }
 
 static struct pod_slot *pod_slot(const struct set_group *group, int ordinal)
@@ -22,6 +14,12 @@ static struct pod_slot *pod_slot(const struct set_group *group, int ordinal)
     size_t place = pod_index(group, ordinal);
     return place < group->pod_count && group->pods[place].cached->ordinal == ordinal ? &group->pods[place]
                                                                                      : NULL;
+}
+
+const struct cached_pod *cache_find_pod(const struct set_group *group, int ordinal)
+{
+    const struct pod_slot *slot = pod_slot(group, ordinal);
+    return slot ? slot->cached : NULL;
 }
 
 static struct pod_slot *insert_pod(struct neoset_cache *cache, struct set_group *group, int ordinal)
@@ -55,10 +53,7 @@ static void remove_pod(struct neoset_cache *cache, struct set_group *group, stru
 
 static bool is_known_gone(const struct set_group *group, const char *uid)
 {
-    for (size_t i = 0; i < GONE_UIDS; i++)
-        if (group->gone_uids[i] && str_equal(group->gone_uids[i], uid))
-            return true;
-    return false;
+    return ANY(gone, group->gone_uids, GONE_UIDS, *gone && str_equal(*gone, uid));
 }
 
 static void note_gone(struct set_group *group, const char *uid)
@@ -134,51 +129,53 @@ static void take_helper(struct neoset_cache *cache, const cJSON *object, uint32_
         return;
     struct cached_pod *cached = cached_pod_make(cache->pool, object);
     ENSURE(cached != NULL);
-    if (slot) {
+    if (slot)
         cached_pod_free(slot->cached);
-    } else {
+    else
         slot = APPEND(group->helpers, group->helper_count, (struct pod_slot){.mark = mark});
-    }
     slot->cached = cached;
     if (group->observed)
         neoset_observe_prefetch(group->observed, cached, boot_us);
     cache_notify_changed(cache, group);
 }
 
-/* The group that a pod's name belongs to, and its ordinal; NULL: the name does not parse. */
-static struct set_group *group_of_pod(struct neoset_cache *cache, const char *namespace, const char *name,
-                                      bool make, int *ret_ordinal)
+/* The group for a workload pod's name, and its ordinal. NULL for another name, or if the group does not
+ * exist. */
+static struct set_group *group_of_pod(const struct neoset_cache *cache, const char *namespace,
+                                      const char *name, int *ret_ordinal)
 {
     size_t length = 0;
     if (!name || !neoset_split_pod_name(name, &length, ret_ordinal))
         return NULL;
     CLEANUP_FREE char *set_name = xstrndup(name, length);
-    return make ? cache_need_group(cache, namespace, set_name) : cache_find_group(cache, namespace, set_name);
+    return cache_find_group(cache, namespace, set_name);
 }
 
 void cache_take_pod(struct neoset_cache *cache, const cJSON *object, uint32_t mark, int64_t wall_us,
                     int64_t boot_us)
 {
-    int ordinal = -1;
-    const char *name = kube_object_name(object);
-    size_t length = 0;
-    if (name && !cache_is_older(kube_object_version(object),
-                                cache_pod_version(cache, kube_object_namespace(object), name)))
+    const char *name = kube_object_name(object), *namespace = kube_object_namespace(object);
+    if (!name)
+        return;
+    if (!cache_is_older(kube_object_version(object), cache_pod_version(cache, namespace, name)))
         cache_note_mounts(cache, object, true, mark);
-    if (name && neoset_split_helper_name(name, &length)) {
+    size_t length = 0;
+    if (neoset_split_helper_name(name, &length)) {
         take_helper(cache, object, mark, boot_us);
         return;
     }
-    if (!name || !neoset_split_pod_name(name, &length, &ordinal))
+    int ordinal = -1;
+    if (!neoset_split_pod_name(name, &length, &ordinal))
         return;
-    struct set_group *group = group_of_pod(cache, kube_object_namespace(object), name, true, &ordinal);
+    CLEANUP_FREE char *set_name = xstrndup(name, length);
+    struct set_group *group = cache_need_group(cache, namespace, set_name);
     struct pod_slot *slot = pod_slot(group, ordinal);
     if (!is_newer_version(group, slot, object, mark))
         return;
     struct cached_pod *cached = cached_pod_make(cache->pool, object);
     ENSURE(cached && cached->ordinal == ordinal);
     if (cache->pod_changing)
-        cache->pod_changing(cache->context, group, slot ? slot : &(struct pod_slot){0}, cached);
+        cache->pod_changing(cache->context, group, slot ?: &(struct pod_slot){0}, cached);
     if (slot) {
         if (group->observed && !str_equal(slot->cached->uid, cached->uid))
             neoset_forget_pod(group->observed, cached->ordinal);
@@ -199,12 +196,8 @@ void cache_take_pod(struct neoset_cache *cache, const cJSON *object, uint32_t ma
 static const struct pod_slot *find_pod(const struct neoset_cache *cache, const char *namespace,
                                        const char *name)
 {
-    size_t length = 0;
     int ordinal = -1;
-    if (!name || !neoset_split_pod_name(name, &length, &ordinal))
-        return NULL;
-    CLEANUP_FREE char *set_name = xstrndup(name, length);
-    const struct set_group *group = cache_find_group(cache, namespace, set_name);
+    const struct set_group *group = group_of_pod(cache, namespace, name, &ordinal);
     return group ? pod_slot(group, ordinal) : NULL;
 }
 
@@ -227,11 +220,11 @@ void cache_drop_pod(struct neoset_cache *cache, const char *namespace, const cha
 {
     int ordinal = -1;
     struct set_group *helping = group_of_helper(cache, namespace, name);
-    struct set_group *group = helping ? helping : group_of_pod(cache, namespace, name, false, &ordinal);
+    struct set_group *group = helping ?: group_of_pod(cache, namespace, name, &ordinal);
     if (!group)
         return;
     struct pod_slot *slot = helping ? helper_slot(group, name) : pod_slot(group, ordinal);
-    note_gone(group, uid ? uid : slot ? slot->cached->uid : NULL);
+    note_gone(group, uid ?: (slot ? slot->cached->uid : NULL));
     if (!slot || (uid && !str_equal(slot->cached->uid, uid)))
         return;
     if (helping)

@@ -53,8 +53,8 @@ static void user_done(struct user *user)
 
 static void slot_free(struct user_slot *slot)
 {
-    EACH_MUTABLE (item, slot->items, slot->count)
-        user_done(item);
+    EACH_MUTABLE (user, slot->items, slot->count)
+        user_done(user);
     free(slot->items);
     free(slot->key);
     free(slot);
@@ -99,7 +99,7 @@ static void set_user(struct neoset_cache *cache, enum kube_resource resource, co
         if (!str_equal(slot->items[i].uid, uid))
             continue;
         str_replace(&slot->items[i].controller_uid, controller_uid);
-        slot->items[i].mark = mark ? mark : slot->items[i].mark;
+        slot->items[i].mark = mark ?: slot->items[i].mark;
         if (!is_user)
             remove_user(cache, resource, slot, i);
         return;
@@ -125,16 +125,16 @@ static bool is_controlled_by(const cJSON *object, const char *kind)
 void cache_note_mounts(struct neoset_cache *cache, const cJSON *pod, bool exists, uint32_t mark)
 {
     const char *phase = json_str(pod, "status", "phase");
-    bool may_run = exists && !str_equal(phase, "Succeeded") && !str_equal(phase, "Failed");
+    bool may_run = exists && !IS_ONE_OF(phase, "Succeeded", "Failed");
+    bool is_of_set = is_controlled_by(pod, kube_resource_id(cache->kind));
     JSON_EACH (volume, json_get(pod, "spec", "volumes")) {
         const char *claim = json_str(volume, "persistentVolumeClaim", "claimName");
         size_t length = 0;
         int ordinal = 0;
-        if (claim && neoset_split_pod_name(claim, &length, &ordinal))
-            set_user(cache, KUBE_POD, pod, claim,
-                     may_run && !(is_controlled_by(pod, kube_resource_id(cache->kind)) &&
-                                  str_ends_with(claim, kube_object_name(pod))),
-                     mark);
+        if (!claim || !neoset_split_pod_name(claim, &length, &ordinal))
+            continue;
+        bool is_other_user = may_run && !(is_of_set && str_ends_with(claim, kube_object_name(pod)));
+        set_user(cache, KUBE_POD, pod, claim, is_other_user, mark);
     }
 }
 
@@ -160,10 +160,5 @@ void cache_sweep_users(struct neoset_cache *cache, enum kube_resource resource, 
 
 void cache_free_users(struct user_slot **index)
 {
-    struct user_slot *slot = *index, *next = NULL;
-    HASH_CLEAR(hh, *index);
-    for (; slot; slot = next) {
-        next = slot->hh.next;
-        slot_free(slot);
-    }
+    FREE_TABLE(*index, slot_free);
 }

@@ -7,8 +7,12 @@
 
 /* Parses an RFC 3339 time. 0 if it is absent or malformed. */
 int64_t object_read_time(const char *text);
+/* NULL for NULL or invalid JSON. The caller frees it. */
+cJSON *object_parse(const char *text);
 /* Returns fallback unless the member is an integer from minimum to INT_MAX. */
 int object_read_int(const cJSON *object, const char *key, int minimum, int fallback);
+/* Whether the member exists and is not null. */
+bool object_is_set(const cJSON *object, const char *key);
 /* The first item of an array whose member key is value, or NULL. */
 const cJSON *object_find_item(const cJSON *array, const char *key, const char *value);
 /* Whether an init container is restartable. */

@@ -4,15 +4,7 @@
 /* The index of ordinal, or where it would be inserted. */
 static size_t find(const struct ordinals *list, int ordinal)
 {
-    size_t low = 0, high = list->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (list->items[middle] < ordinal)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return COUNT_LEADING(list->items, list->count, each, *each < ordinal);
 }
 
 bool ordinals_has(const struct ordinals *list, int ordinal)
@@ -80,41 +72,40 @@ void ordinals_read(struct ordinals *list, const cJSON *array)
 
 void ordinals_write(cJSON *array, const struct ordinals *list, const struct ordinals *among)
 {
-    for (size_t i = 0; i < list->count; i++)
-        if (!among || ordinals_has(among, list->items[i]))
-            json_append_int64(array, list->items[i]);
+    EACH (ordinal, list->items, list->count)
+        if (!among || ordinals_has(among, *ordinal))
+            json_append_int64(array, *ordinal);
 }
 
 /* --- own revisions -------------------------------------------------------------------------------------- */
 
 const char *own_revision_of(const struct own_revisions *own, int ordinal)
 {
-    EACH (item, own->items, own->count)
-        if (ordinals_has(&item->ordinals, ordinal))
-            return item->name;
+    EACH (revision, own->items, own->count)
+        if (ordinals_has(&revision->ordinals, ordinal))
+            return revision->name;
     return NULL;
 }
 
 static struct ordinals *find_own(const struct own_revisions *own, const char *name)
 {
-    EACH_MUTABLE (item, own->items, own->count)
-        if (str_equal(item->name, name))
-            return &item->ordinals;
+    EACH_MUTABLE (revision, own->items, own->count)
+        if (str_equal(revision->name, name))
+            return &revision->ordinals;
     return NULL;
 }
 
 static struct ordinals *need_own(struct own_revisions *own, const char *name)
 {
     struct ordinals *known = find_own(own, name);
-    return known ? known
-                 : &APPEND(own->items, own->count, (struct own_revision){.name = xstrdup(name)})->ordinals;
+    return known ?: &APPEND(own->items, own->count, (struct own_revision){.name = xstrdup(name)})->ordinals;
 }
 
 void own_revision_set(struct own_revisions *own, int ordinal, const char *name)
 {
-    EACH_MUTABLE (item, own->items, own->count)
-        if (!str_equal(item->name, name))
-            ordinals_remove(&item->ordinals, ordinal);
+    EACH_MUTABLE (revision, own->items, own->count)
+        if (!str_equal(revision->name, name))
+            ordinals_remove(&revision->ordinals, ordinal);
     if (name)
         ordinals_add(need_own(own, name), ordinal);
 }
@@ -135,13 +126,13 @@ void own_revisions_read(struct own_revisions *own, const cJSON *array)
 void own_revisions_write(cJSON *status, const char *key, const struct own_revisions *own)
 {
     cJSON *array = NULL;
-    for (size_t i = 0; i < own->count; i++) {
-        if (own->items[i].ordinals.count == 0)
+    EACH (revision, own->items, own->count) {
+        if (revision->ordinals.count == 0)
             continue;
         cJSON *item = json_new_object();
-        ordinals_write(json_add_array(item, "ordinals"), &own->items[i].ordinals, NULL);
-        json_add_str(item, "revision", own->items[i].name);
-        array = array ? array : json_add_array(status, key);
+        ordinals_write(json_add_array(item, "ordinals"), &revision->ordinals, NULL);
+        json_add_str(item, "revision", revision->name);
+        array = array ?: json_add_array(status, key);
         json_append_item(array, item);
     }
 }
@@ -149,24 +140,24 @@ void own_revisions_write(cJSON *status, const char *key, const struct own_revisi
 void own_revisions_copy(struct own_revisions *to, const struct own_revisions *from)
 {
     *to = (struct own_revisions){0};
-    EACH (item, from->items, from->count)
-        ordinals_copy(need_own(to, item->name), &item->ordinals);
+    EACH (revision, from->items, from->count)
+        ordinals_copy(need_own(to, revision->name), &revision->ordinals);
 }
 
 bool own_revisions_within(const struct own_revisions *a, const struct own_revisions *b)
 {
-    EACH (item, a->items, a->count)
-        for (size_t k = 0; k < item->ordinals.count; k++)
-            if (!str_equal(item->name, own_revision_of(b, item->ordinals.items[k])))
+    EACH (revision, a->items, a->count)
+        EACH (ordinal, revision->ordinals.items, revision->ordinals.count)
+            if (!str_equal(revision->name, own_revision_of(b, *ordinal)))
                 return false;
     return true;
 }
 
 void own_revisions_done(struct own_revisions *own)
 {
-    EACH_MUTABLE (item, own->items, own->count) {
-        free(item->name);
-        ordinals_done(&item->ordinals);
+    EACH_MUTABLE (revision, own->items, own->count) {
+        free(revision->name);
+        ordinals_done(&revision->ordinals);
     }
     free(own->items);
 }

@@ -7,6 +7,7 @@
 #include "kube/container_status.h"
 #include "kube/kubelet_reason.h"
 #include "kube/pod.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/rules/completion.h"
 
 /* The kubelet turns Ready False at most this long after a container has exited. */
@@ -18,7 +19,7 @@ static void set_trouble(struct cached_pod *pod, const char *reason, const cJSON 
     const char *exit_reason = kubelet_reason_known(json_str(ended, "reason"));
     reason = kubelet_reason_known(reason && *reason ? reason : "Error");
     *pod->trouble = (struct pod_trouble){.reason = reason,
-                                         .cause = exit_reason ? exit_reason : reason,
+                                         .cause = exit_reason ?: reason,
                                          .container = intern_get(pod->pool, json_str(status, "name")),
                                          .has_exit_code = ended != NULL,
                                          .exit_code = object_read_int(ended, "exitCode", INT32_MIN, 0)};
@@ -38,8 +39,7 @@ static bool has_just_exited(const struct cached_pod *pod, const cJSON *last)
 static bool is_old_pull_error(const struct cached_pod *pod, const struct cached_container *container,
                               const char *message)
 {
-    const struct container_baseline *baseline =
-        pod->state ? in_place_state_container(pod->state, container->name) : NULL;
+    const struct container_baseline *baseline = in_place_state_container(pod->state, container->name);
     if (!baseline || !kubelet_reason_is_pull(container->reason) || !container->spec_image)
         return false;
     bool had_failed = baseline->attempt_count > 0 || !baseline->settled;
@@ -74,23 +74,20 @@ static void read_container(struct cached_pod *pod, const cJSON *status)
         set_trouble(pod, json_str(last, "reason"), status, last);
 }
 
-static void read_containers(struct cached_pod *pod, const cJSON *status)
+static void read_containers(struct cached_pod *pod, const cJSON *object)
 {
     /* Until the kubelet has seen a patch, the status describes the previous images. */
     if (pod->deleting || (pod->observed_generation && pod->observed_generation < pod->generation))
         return;
-    JSON_EACH (container, json_get(status, "initContainerStatuses"))
-        read_container(pod, container);
-    JSON_EACH (container, json_get(status, "containerStatuses"))
-        read_container(pod, container);
+    EACH_CONTAINER_STATUS (status, object)
+        read_container(pod, status);
 }
 
 void object_read_pod_trouble(struct cached_pod *pod, const cJSON *object)
 {
     if (pod->ready == IS_TRUE && !pod->deleting)
         return;
-    const cJSON *status = json_get(object, "status");
-    int64_t started_us = object_read_time(json_str(status, "startTime"));
+    int64_t started_us = object_read_time(json_str(object, "status", "startTime"));
     /* No field says that a pod was once Ready. But a pod starts with Ready False, so a later transition to
      * False shows that it was True in between. */
     pod->was_ready = pod->ready == IS_TRUE || (started_us && pod->ready_changed_us > started_us + US_PER_S);
@@ -101,5 +98,5 @@ void object_read_pod_trouble(struct cached_pod *pod, const cJSON *object)
     if (reason)
         set_trouble(pod, reason, NULL, NULL);
     else
-        read_containers(pod, status);
+        read_containers(pod, object);
 }

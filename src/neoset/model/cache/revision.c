@@ -67,8 +67,7 @@ struct cached_revision *cached_revision_make(struct intern *pool, const cJSON *o
     const char *cause = kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION);
     CLEANUP_FREE char *redacted = cause ? cause_redact(cause) : NULL;
     cached->cause = intern_get(pool, redacted);
-    const cJSON *entries = json_get(metadata, "managedFields");
-    JSON_EACH (entry, entries)
+    JSON_EACH (entry, json_get(metadata, "managedFields"))
         if (json_get(entry, "fieldsV1", "f:revision"))
             cached->written_us = object_read_time(json_str(entry, "time"));
     read_template(cached, object);

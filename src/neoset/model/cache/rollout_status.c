@@ -21,8 +21,6 @@ static const struct field {
 #undef X
 };
 
-#define FOR_EACH_FIELD(field)                                                                                \
-    for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++)
 #define VALUE(type, rollout, field) (*(ROLLOUT_TYPE_##type *)(void *)((char *)(rollout) + (field)->offset))
 
 static cJSON *copy_object(const cJSON *node)
@@ -33,7 +31,7 @@ static cJSON *copy_object(const cJSON *node)
 void rollout_status_read(struct rollout_status *ret, const cJSON *status)
 {
     *ret = (struct rollout_status){0};
-    FOR_EACH_FIELD (field) {
+    EACH (field, fields, ARRAY_SIZE(fields)) {
         const char *text = json_str(status, field->key);
         if (field->type == FIELD_TEXT)
             VALUE(TEXT, ret, field) = text && *text ? xstrdup(text) : NULL;
@@ -63,7 +61,7 @@ void rollout_status_read(struct rollout_status *ret, const cJSON *status)
 void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from)
 {
     *to = *from;
-    FOR_EACH_FIELD (field) {
+    EACH (field, fields, ARRAY_SIZE(fields)) {
         if (field->type == FIELD_TEXT)
             VALUE(TEXT, to, field) = xstrdup_or_null(VALUE(TEXT, from, field));
         else if (field->type == FIELD_ORDINALS)
@@ -80,8 +78,8 @@ void rollout_status_copy(struct rollout_status *to, const struct rollout_status 
 /* Only the selected pods of gatedOrdinals are stored. */
 static bool is_gated_equal(const struct rollout_status *a, const struct rollout_status *b)
 {
-    for (size_t i = 0; i < a->selected.count; i++)
-        if (ordinals_has(&a->gated, a->selected.items[i]) != ordinals_has(&b->gated, a->selected.items[i]))
+    EACH (ordinal, a->selected.items, a->selected.count)
+        if (ordinals_has(&a->gated, *ordinal) != ordinals_has(&b->gated, *ordinal))
             return false;
     return true;
 }
@@ -119,7 +117,7 @@ static bool can_wait(const struct field *field, const struct rollout_status *a,
 
 const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b)
 {
-    FOR_EACH_FIELD (field)
+    EACH (field, fields, ARRAY_SIZE(fields))
         if (!is_equal(field, a, b) && !can_wait(field, a, b))
             return field->key;
     return NULL;
@@ -155,7 +153,7 @@ static bool is_absent(const struct rollout_status *rollout, const struct field *
 cJSON *rollout_status_json(const struct rollout_status *rollout)
 {
     cJSON *status = json_new_object();
-    FOR_EACH_FIELD (field) {
+    EACH (field, fields, ARRAY_SIZE(fields)) {
         if (is_absent(rollout, field))
             continue;
         if (field->type == FIELD_TEXT)
@@ -199,7 +197,7 @@ void rollout_status_add_removals(cJSON *status, const struct rollout_status *sto
 
 void rollout_status_done(struct rollout_status *rollout)
 {
-    FOR_EACH_FIELD (field) {
+    EACH (field, fields, ARRAY_SIZE(fields)) {
         if (field->type == FIELD_TEXT)
             free(VALUE(TEXT, rollout, field));
         else if (field->type == FIELD_ORDINALS)

@@ -88,21 +88,16 @@ static bool check_hook(struct cached_set *cached, const cJSON *spec, const char 
     return false;
 }
 
-static bool is_set(const cJSON *hook, const char *key)
-{
-    return json_get(hook, key) && !cJSON_IsNull(json_get(hook, key));
-}
-
 /* A hook has either a whole pod template, or fromContainer with the fields that it adds to that container. */
 static bool has_one_form(const cJSON *hook)
 {
     static const char *const short_fields[] = {"command", "env", "labels", "annotations", "resources"};
     const char *container = json_str(hook, "fromContainer");
     const cJSON *command = json_get(hook, "command");
-    if (!is_set(hook, "template"))
+    if (!object_is_set(hook, "template"))
         return container && cJSON_IsArray(command) && command->child;
     for (size_t i = 0; i < ARRAY_SIZE(short_fields); i++)
-        if (is_set(hook, short_fields[i]))
+        if (object_is_set(hook, short_fields[i]))
             return false;
     return !container;
 }
@@ -128,7 +123,7 @@ static bool check_form(struct cached_set *cached, const cJSON *spec, const char 
 
 static cJSON *template_of(const cJSON *hook)
 {
-    if (is_set(hook, "template"))
+    if (object_is_set(hook, "template"))
         return json_copy(json_get(hook, "template"));
     cJSON *metadata = json_new_object(), *container = json_make("{name: hook}");
     helper_copy_field(metadata, hook, "labels");
@@ -142,7 +137,7 @@ static cJSON *template_of(const cJSON *hook)
 static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_kind kind)
 {
     const char *name = hook_kind_text(kind);
-    const cJSON *node = json_path(spec, "hooks", name, NULL);
+    const cJSON *node = json_get(spec, "hooks", name);
     if (!node || cJSON_IsNull(node))
         return;
     CLEANUP_JSON cJSON *template = template_of(node);

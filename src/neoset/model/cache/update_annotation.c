@@ -2,6 +2,7 @@
 #include "neoset/model/cache/update_annotation.h"
 
 #include "base/time_text.h"
+#include "neoset/model/cache/object_read.h"
 
 struct in_place_state *in_place_state_make(struct intern *pool, const char *target, int64_t at_us)
 {
@@ -30,9 +31,9 @@ void in_place_state_free(struct in_place_state *state)
         intern_put(state->pool, baseline->image);
         intern_put(state->pool, baseline->image_id);
         free(baseline->container_id);
-        for (size_t attempt = 0; attempt < baseline->attempt_count; attempt++) {
-            intern_put(state->pool, baseline->attempts[attempt].image);
-            intern_put(state->pool, baseline->attempts[attempt].image_id);
+        EACH (attempt, baseline->attempts, baseline->attempt_count) {
+            intern_put(state->pool, attempt->image);
+            intern_put(state->pool, attempt->image_id);
         }
         free(baseline->attempts);
     }
@@ -48,10 +49,7 @@ void in_place_state_free(struct in_place_state *state)
 const struct container_baseline *in_place_state_container(const struct in_place_state *state,
                                                           const char *name)
 {
-    for (size_t i = 0; state && i < state->container_count; i++)
-        if (str_equal(state->containers[i].name, name))
-            return &state->containers[i];
-    return NULL;
+    return state ? FIND(each, state->containers, state->container_count, str_equal(each->name, name)) : NULL;
 }
 
 static const char *value_or_null(const char *text)
@@ -64,16 +62,14 @@ struct container_baseline *in_place_state_add(struct in_place_state *state, cons
                                               const char *image_id, bool settled)
 {
     PRE(state->container_count < UINT8_MAX);
-    struct container_baseline *baseline =
-        APPEND(state->containers, state->container_count,
-               (struct container_baseline){
-                   .name = intern_get(state->pool, name),
-                   .image = intern_get(state->pool, image),
-                   .image_id = intern_get(state->pool, value_or_null(image_id)),
-                   .container_id = xstrdup_or_null(value_or_null(container_id)),
-                   .settled = settled,
-               });
-    return baseline;
+    return APPEND(state->containers, state->container_count,
+                  (struct container_baseline){
+                      .name = intern_get(state->pool, name),
+                      .image = intern_get(state->pool, image),
+                      .image_id = intern_get(state->pool, value_or_null(image_id)),
+                      .container_id = xstrdup_or_null(value_or_null(container_id)),
+                      .settled = settled,
+                  });
 }
 
 void container_baseline_try(struct in_place_state *state, struct container_baseline *baseline,
@@ -109,10 +105,9 @@ void container_baseline_try(struct in_place_state *state, struct container_basel
 const struct container_resize *in_place_state_resize(const struct in_place_state *state,
                                                      const char *container)
 {
-    for (size_t i = 0; state && i < state->resize_count; i++)
-        if (str_equal(state->resizes[i].container, container))
-            return &state->resizes[i];
-    return NULL;
+    if (!state)
+        return NULL;
+    return FIND(resize, state->resizes, state->resize_count, str_equal(resize->container, container));
 }
 
 void in_place_state_add_resize(struct in_place_state *state, const struct container_resize *resize)
@@ -132,7 +127,7 @@ static void parse_resize(struct in_place_state *state, const cJSON *node)
     CLEANUP_FREE char *container_id = xstrdup_or_null(json_str(node, "containerID"));
     in_place_state_add_resize(state, &(struct container_resize){
                                          .container = node->string,
-                                         .original = resources_read(original ? original : from),
+                                         .original = resources_read(original ?: from),
                                          .from = resources_read(from),
                                          .to = resources_read(json_get(node, "to")),
                                          .restarts = json_bool_or(node, "restarts", false),
@@ -165,21 +160,15 @@ struct in_place_state *in_place_state_parse(struct intern *pool, const char *tex
     const char *target = json_str(tree, "target"), *uid = json_str(tree, "uid");
     if (!target || (uid && !str_equal(uid, pod_uid)))
         return NULL;
-    int64_t at_us = 0;
-    const char *at = json_str(tree, "at");
-    if (at && time_parse_rfc3339(at, &at_us, NULL) < 0)
-        at_us = 0;
-    struct in_place_state *state = in_place_state_make(pool, target, at_us);
+    struct in_place_state *state = in_place_state_make(pool, target, object_read_time(json_str(tree, "at")));
     state->step = xstrdup_or_null(json_str(tree, "step"));
     state->witness = xstrdup_or_null(json_str(tree, "witness"));
     state->gate_was_false = json_bool_or(tree, "drained", false);
     state->is_rollback = json_bool_or(tree, "rollback", false);
-    int64_t restarts = json_int64_or(tree, "restarts", 0);
-    state->restarts = restarts > 0 && restarts <= INT32_MAX ? (int)restarts : 0;
-    JSON_EACH (node, json_get(tree, "containers")) {
+    state->restarts = object_read_int(tree, "restarts", 0, 0);
+    JSON_EACH (node, json_get(tree, "containers"))
         if (node->string && !in_place_state_container(state, node->string))
             parse_container(state, node);
-    }
     state->is_announcement = json_bool_or(tree, "announced", false);
     JSON_EACH (node, json_get(tree, "resize"))
         parse_resize(state, node);
@@ -190,21 +179,21 @@ static cJSON *container_json(const struct container_baseline *baseline)
 {
     cJSON *node = json_new_object();
     json_add_str(node, "image", baseline->image);
-    json_add_str(node, "containerID", baseline->container_id ? baseline->container_id : "none");
+    json_add_str(node, "containerID", baseline->container_id ?: "none");
     if (baseline->image_id)
         json_add_str(node, "imageID", baseline->image_id);
     json_add_bool(node, "settled", baseline->settled);
     if (baseline->attempt_count == 0)
         return node;
     cJSON *tried = json_add_array(node, "tried");
-    for (size_t i = 0; i < baseline->attempt_count; i++) {
-        cJSON *attempt = json_new_object();
-        json_add_str(attempt, "image", baseline->attempts[i].image);
-        if (baseline->attempts[i].image_id)
-            json_add_str(attempt, "imageID", baseline->attempts[i].image_id);
-        if (baseline->attempts[i].never_ran)
-            json_add_bool(attempt, "neverRan", true);
-        json_append_item(tried, attempt);
+    EACH (attempt, baseline->attempts, baseline->attempt_count) {
+        cJSON *item = json_new_object();
+        json_add_str(item, "image", attempt->image);
+        if (attempt->image_id)
+            json_add_str(item, "imageID", attempt->image_id);
+        if (attempt->never_ran)
+            json_add_bool(item, "neverRan", true);
+        json_append_item(tried, item);
     }
     return node;
 }

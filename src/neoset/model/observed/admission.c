@@ -11,9 +11,9 @@ static const char *const lists[] = {"containers", "initContainers"};
 /* The pod's container of the same name as `container`, or NULL. */
 static cJSON *find_namesake(const cJSON *pod, size_t list, const cJSON *container)
 {
-    JSON_EACH_MUTABLE (item, json_get(pod, "spec", lists[list]))
-        if (str_equal(json_str(item, "name"), json_str(container, "name")))
-            return item;
+    JSON_EACH_MUTABLE (other, json_get(pod, "spec", lists[list]))
+        if (str_equal(json_str(other, "name"), json_str(container, "name")))
+            return other;
     return NULL;
 }
 
@@ -85,7 +85,7 @@ static bool has_unsent_change(const char *live_resources, const cJSON *sent, con
         return false;
     for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++)
         if (values.milli[key] != live.milli[key] &&
-            !json_path(sent, "resources", resource_side(key), resource_name(key), NULL))
+            !json_get(sent, "resources", resource_side(key), resource_name(key)))
             return true;
     return false;
 }
@@ -152,10 +152,9 @@ static cJSON *admitted_parts(const cJSON *sent, const cJSON *admitted)
     for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
         cJSON *added = json_add_object(metadata, maps[i]);
         const cJSON *own = json_get(sent, "metadata", maps[i]);
-        JSON_EACH (member, json_get(admitted, "metadata", maps[i])) {
+        JSON_EACH (member, json_get(admitted, "metadata", maps[i]))
             if (member->string && !str_equal(json_str(own, member->string), member->valuestring))
                 json_set_item(added, member->string, json_copy(member));
-        }
     }
     return result;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/observed/budget.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/selector.h"
@@ -31,7 +32,7 @@ void budget_free(struct budget *budget)
 
 bool budget_lists(const struct budget *budget, const char *pod, int64_t *ret_us)
 {
-    const char *at = budget ? json_path_str(budget->object, "status", "disruptedPods", pod, NULL) : NULL;
+    const char *at = budget ? json_str(budget->object, "status", "disruptedPods", pod) : NULL;
     if (at && ret_us)
         *ret_us = object_read_time(at);
     return at != NULL;
@@ -131,9 +132,7 @@ cJSON *budget_entry_body(const char *pod, int64_t wall_us)
 {
     char now[TIME_TEXT_SIZE];
     time_format_seconds(wall_us, now);
-    cJSON *body = json_new_object();
-    json_add_str(json_add_object(json_add_object(body, "status"), "disruptedPods"), pod, now);
-    return body;
+    return json_make("{status: {disruptedPods: {%s: %s}}}", pod, now);
 }
 
 cJSON *budget_reserve_body(const struct budget *budget, const char *pod, int64_t wall_us)
@@ -148,7 +147,5 @@ cJSON *budget_reserve_body(const struct budget *budget, const char *pod, int64_t
 /* Kubernetes recomputes disruptionsAllowed. */
 cJSON *budget_unreserve_body(const char *pod)
 {
-    cJSON *body = json_new_object();
-    json_add_item(json_add_object(json_add_object(body, "status"), "disruptedPods"), pod, cJSON_CreateNull());
-    return body;
+    return json_make("{status: {disruptedPods: {%s: null}}}", pod);
 }

@@ -2,6 +2,7 @@
 #include "neoset/model/observed/failover.h"
 
 #include "journal/history.h"
+#include "neoset/model/cache/object_read.h"
 
 /* The pods as they are once `after` has replaced `before`. Both are NULL without a change. */
 struct pods_now {
@@ -172,7 +173,7 @@ void failovers_close(struct failovers *failovers, bool is_watched, int64_t now_u
 static bool take_spec(struct failovers *failovers, const struct pods_now *now)
 {
     const struct cached_set *set = now->group->set;
-    uint64_t selector_hash = text_hash64(set->primary ? set->primary : "");
+    uint64_t selector_hash = text_hash64(set->primary ?: "");
     if (!expects_primary(set) || (failovers->selector_hash && failovers->selector_hash != selector_hash))
         failovers_close(failovers, now->is_watched, now->at_us);
     failovers->selector_hash = selector_hash;
@@ -205,9 +206,9 @@ void failovers_observe(struct failovers *failovers, const struct outages *pods, 
  * its own generation, because an edit may have changed which pods are primaries. */
 static int last_primary(const struct cached_set *set)
 {
-    CLEANUP_JSON cJSON *status = NULL;
-    if (set->summary && set->rollout.current_was_available && set->observed_generation == set->generation)
-        (void)json_parse(set->summary, strlen(set->summary), &status, NULL);
+    if (!set->rollout.current_was_available || set->observed_generation != set->generation)
+        return FAILOVER_NO_POD;
+    CLEANUP_JSON cJSON *status = object_parse(set->summary);
     const cJSON *names = json_get(status, "primaryPods");
     size_t length = 0;
     int ordinal = 0;

@@ -58,15 +58,9 @@ void observations_free(struct observations *observed)
         return;
     observations_free_pods(observed);
     refusals_free(observed->refusals);
-    struct lookup *lookup = NULL, *next_lookup = NULL;
-    LL_FOREACH_SAFE (observed->lookups, lookup, next_lookup)
-        free_lookup(lookup);
-    struct repair *repair = NULL, *next_repair = NULL;
-    LL_FOREACH_SAFE (observed->repairs, repair, next_repair)
-        free(repair);
-    struct prefetch_observation *prefetch = NULL, *next_prefetch = NULL;
-    LL_FOREACH_SAFE (observed->prefetches, prefetch, next_prefetch)
-        free_prefetch(prefetch);
+    BOUNDED_LIST_FREE(observed->lookups, free_lookup);
+    BOUNDED_LIST_FREE(observed->repairs, free);
+    BOUNDED_LIST_FREE(observed->prefetches, free_prefetch);
     free(observed->dry_run_revision);
     free(observed->dry_run_message);
     json_delete(observed->admissions);
@@ -113,10 +107,9 @@ bool observed_awaits_resize_events(const struct observations *observed)
 static struct prefetch_observation *find_prefetch(const struct observations *observed, const char *name)
 {
     struct prefetch_observation *prefetch = NULL;
-    LL_FOREACH (observed->prefetches, prefetch) {
+    LL_FOREACH (observed->prefetches, prefetch)
         if (str_equal(prefetch->name, name))
             return prefetch;
-    }
     return NULL;
 }
 
@@ -140,7 +133,7 @@ void neoset_observe_prefetch(struct observations *observed, const struct cached_
     }
     if (prefetch_state_of(pod) == PREFETCH_FOUND)
         seen->found_boot_us = boot_us;
-    uint64_t uid = text_hash64(pod->uid ? pod->uid : "");
+    uint64_t uid = text_hash64(pod->uid ?: "");
     if (seen->uid != uid)
         str_replace(&seen->message, NULL);
     seen->uid = uid;
@@ -170,11 +163,8 @@ bool observed_is_flooded(const struct observations *observed, enum kube_resource
 static struct repair *find_repair(const struct observations *observed, int ordinal)
 {
     struct repair *repair = NULL;
-    LL_FOREACH (observed->repairs, repair) {
-        if (repair->ordinal == ordinal)
-            return repair;
-    }
-    return NULL;
+    LL_SEARCH_SCALAR(observed->repairs, repair, ordinal, ordinal);
+    return repair;
 }
 
 static void note_repair(struct observations *observed, int ordinal, int64_t boot_us)
@@ -299,10 +289,9 @@ struct dry_run observed_dry_run(const struct observations *observed, const char 
 static struct lookup *find_lookup(const struct observations *observed, const char *revision)
 {
     struct lookup *lookup = NULL;
-    LL_FOREACH (observed->lookups, lookup) {
+    LL_FOREACH (observed->lookups, lookup)
         if (str_equal(lookup->revision, revision))
             return lookup;
-    }
     return NULL;
 }
 

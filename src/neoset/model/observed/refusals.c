@@ -56,12 +56,8 @@ void refusals_free(struct refusals *refusals)
 {
     if (!refusals)
         return;
-    struct refusal *refusal = NULL, *next_refusal = NULL;
-    LL_FOREACH_SAFE (refusals->refusals, refusal, next_refusal)
-        free_refusal(refusal);
-    struct written *written = NULL, *next_written = NULL;
-    LL_FOREACH_SAFE (refusals->written, written, next_written)
-        free_written(written);
+    BOUNDED_LIST_FREE(refusals->refusals, free_refusal);
+    BOUNDED_LIST_FREE(refusals->written, free_written);
     free(refusals);
 }
 
@@ -77,10 +73,9 @@ static struct refusal *find(const struct refusals *refusals, enum kube_resource 
                             enum step_kind kind)
 {
     struct refusal *refusal = NULL;
-    LL_FOREACH (refusals->refusals, refusal) {
+    LL_FOREACH (refusals->refusals, refusal)
         if (refusal->resource == resource && refusal->kind == kind && str_equal(refusal->name, name))
             return refusal;
-    }
     return NULL;
 }
 
@@ -127,7 +122,7 @@ static struct refusal *note_refusal(struct refusals *refusals, const struct step
      * client wrote first. */
     refusal->http = outcome->kind == JOURNAL_OVERTAKEN || outcome->http == 0 ? 409 : outcome->http;
     str_replace(&refusal->fingerprint, outcome->fingerprint);
-    str_replace(&refusal->message, outcome->summary ? outcome->summary : "");
+    str_replace(&refusal->message, outcome->summary ?: "");
     bool overtaken = outcome->kind == JOURNAL_OVERTAKEN;
     str_replace(&refusal->reason, overtaken ? REFUSAL_OVERTAKEN : outcome->reason ? outcome->reason : "");
     refusal->count++;
@@ -139,10 +134,9 @@ static struct written *find_written(const struct refusals *refusals, enum kube_r
                                     const char *name)
 {
     struct written *written = NULL;
-    LL_FOREACH (refusals->written, written) {
+    LL_FOREACH (refusals->written, written)
         if (written->resource == resource && strcmp(written->name, name) == 0)
             return written;
-    }
     return NULL;
 }
 
@@ -166,7 +160,7 @@ static uint32_t hash_of_step(const struct step_outcome *outcome)
                                         json_str(outcome->object, "metadata", "uid") ?: "");
     uint64_t hash = text_hash64(text);
     uint32_t folded = (uint32_t)(hash ^ hash >> 32);
-    return folded ? folded : 1;
+    return folded ?: 1;
 }
 
 /* Records the step. True if the same one was just applied, which means that the API server did not store
@@ -224,7 +218,7 @@ bool refusals_is_flooded(const struct refusals *refusals, enum kube_resource res
 void refusals_note(struct refusals *refusals, const struct step_outcome *outcome,
                    struct write_history *of_pod, int64_t boot_us)
 {
-    struct write_history *history = of_pod ? of_pod : need_history(refusals, &outcome->target);
+    struct write_history *history = of_pod ?: need_history(refusals, &outcome->target);
     bool creates = strcmp(step_kind_info(outcome->step_kind)->method, "POST") == 0;
     count(history, boot_us);
     /* An overtaken create found its name taken, so an immediate retry would fail too. */

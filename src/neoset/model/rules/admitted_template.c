@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/rules/admitted_template.h"
 
+#include "kube/spec_lists.h"
 #include "neoset/model/rules/defaults.h"
 
 static const char *const lists[] = {"containers", "initContainers"};
@@ -67,10 +68,9 @@ static void set_image(cJSON *template, const char *name, const char *image)
 void admitted_level_pod(cJSON *before, const cJSON *after)
 {
     json_set_item(before, "metadata", json_copy(json_get(after, "metadata")));
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        JSON_EACH (container, json_get(after, "spec", lists[i]))
-            set_image(before, json_str(container, "name"), json_str(container, "image"));
-    }
+    const cJSON *spec = json_get(after, "spec");
+    JSON_EACH_OF_TWO (container, json_get(spec, "containers"), json_get(spec, "initContainers"))
+        set_image(before, json_str(container, "name"), json_str(container, "image"));
 }
 
 static bool is_rewritten_back(const struct image_difference *image, const cJSON *images)

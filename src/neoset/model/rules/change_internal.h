@@ -7,8 +7,6 @@
 
 void change_recreate_because(struct pod_change *change, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* The patch gives the container another image than it has now. */
-bool change_restarts_for_image(const struct pod_change *change, const char *container);
 /* The container restarts for its image, or for a resize that is in change->resizes by now. */
 bool change_restarts(const struct pod_change *change, const char *container);
 /* change_resize.c: sets change->resizes, or gives a reason to recreate. Call it once the images are known. */

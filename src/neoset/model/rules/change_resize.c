@@ -7,19 +7,13 @@
  * too, because the resize and the image patch would each cause a restart. */
 #include "neoset/model/rules/change_internal.h"
 
+#include "kube/spec_lists.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/pod_total.h"
 
-static const char *const lists[] = {"containers", "initContainers"};
-
-static const cJSON *containers_of(const cJSON *template, size_t list)
+static const cJSON *containers_of(const cJSON *template, bool is_init)
 {
-    return json_get(template, "spec", lists[list]);
-}
-
-static bool is_ordinary_init(const cJSON *container, size_t list)
-{
-    return list == 1 && !object_is_sidecar(container);
+    return json_get(template, "spec", is_init ? "initContainers" : "containers");
 }
 
 static bool policy_restarts(const cJSON *container, enum resource_key key)
@@ -102,12 +96,12 @@ static void check_memory_limit(struct pod_change *change, const struct cached_po
 }
 
 static void find_resize(struct pod_change *change, const struct change_input *input, const cJSON *container,
-                        size_t list)
+                        bool is_init)
 {
     const struct cached_pod *pod = input->pod;
     const char *name = json_str(container, "name");
     const cJSON *before =
-        name ? object_find_item(containers_of(input->diff->from, list), "name", name) : NULL;
+        name ? object_find_item(containers_of(input->diff->from, is_init), "name", name) : NULL;
     if (!before)
         return;
     struct resources old = resources_read(json_get(before, "resources"));
@@ -124,7 +118,7 @@ static void find_resize(struct pod_change *change, const struct change_input *in
         return;
     resize.restarts = !settled && earlier->restarts;
     check_keys(change, input, container, &resize);
-    if (is_ordinary_init(container, list))
+    if (is_init && !object_is_sidecar(container))
         resize.restarts = false;
     else
         check_memory_limit(change, pod, container, &resize);
@@ -143,14 +137,12 @@ enum qos_class { QOS_BEST_EFFORT, QOS_BURSTABLE, QOS_GUARANTEED };
 static enum qos_class qos_class(const cJSON *template)
 {
     bool has_any = false, is_guaranteed = true;
-    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        JSON_EACH (container, containers_of(template, list)) {
-            struct resources values = resources_read(json_get(container, "resources"));
-            for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
-                int64_t limit = values.milli[resource_is_memory(key) ? LIMITS_MEMORY : LIMITS_CPU];
-                has_any = has_any || values.milli[key] > 0;
-                is_guaranteed = is_guaranteed && limit > 0 && values.milli[key] == limit;
-            }
+    EACH_CONTAINER (container, json_get(template, "spec")) {
+        struct resources values = resources_read(json_get(container, "resources"));
+        for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
+            int64_t limit = values.milli[resource_is_memory(key) ? LIMITS_MEMORY : LIMITS_CPU];
+            has_any = has_any || values.milli[key] > 0;
+            is_guaranteed = is_guaranteed && limit > 0 && values.milli[key] == limit;
         }
     }
     return !has_any ? QOS_BEST_EFFORT : is_guaranteed ? QOS_GUARANTEED : QOS_BURSTABLE;
@@ -176,26 +168,21 @@ static bool variable_reads(const cJSON *variable, const char *reader, const stru
 static void check_variables(struct pod_change *change, const cJSON *template,
                             const struct container_resize *resize)
 {
-    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        JSON_EACH (container, containers_of(template, list)) {
-            const char *name = json_str(container, "name");
-            JSON_EACH (variable, json_get(container, "env"))
-                if (name && variable_reads(variable, name, resize) && !change_restarts(change, name))
-                    change_recreate_because(
-                        change, "an environment variable of container %s reads a resized value", name);
-        }
+    JSON_EACH_OF_TWO (container, containers_of(template, false), containers_of(template, true)) {
+        const char *name = json_str(container, "name");
+        JSON_EACH (variable, json_get(container, "env"))
+            if (name && variable_reads(variable, name, resize) && !change_restarts(change, name))
+                change_recreate_because(
+                    change, "an environment variable of container %s reads a resized value", name);
     }
 }
 
 static void check_restart(struct pod_change *change, const struct cached_pod *pod, const char *container)
 {
     struct resources reported;
-    EACH (image, change->patch.images, change->patch.image_count)
-        if (image->role != ROLE_INIT) {
-            change_recreate_because(change, "the resize restarts container %s, and an image changes too",
-                                    container);
-            break;
-        }
+    if (ANY(image, change->patch.images, change->patch.image_count, image->role != ROLE_INIT))
+        change_recreate_because(change, "the resize restarts container %s, and an image changes too",
+                                container);
     if (pod && !resources_list_find(pod->resources, RESOURCES_STATUS, RESOURCES_OF_POD, &reported))
         change_recreate_because(change,
                                 "the resize restarts container %s, which cannot be verified on a kubelet "
@@ -230,7 +217,7 @@ static void check_volumes(struct pod_change *change, const struct change_input *
 
 static bool changes_memory_while_running(const cJSON *template, const struct container_resize *resize)
 {
-    const cJSON *init = object_find_item(containers_of(template, 1), "name", resize->container);
+    const cJSON *init = object_find_item(containers_of(template, true), "name", resize->container);
     bool is_ordinary_init = init && !object_is_sidecar(init);
     if (resize->restarts || is_ordinary_init)
         return false;
@@ -267,7 +254,10 @@ static void check_falling_total(struct pod_change *change, const struct change_i
 
 static bool all_containers_run(const struct cached_pod *pod)
 {
-    return !ANY(container, pod->containers, pod->container_count, container->state != CONTAINER_RUNNING);
+    EACH (container, pod->containers, pod->container_count)
+        if (container->state != CONTAINER_RUNNING)
+            return false;
+    return true;
 }
 
 /* The kubelet reports each container's present values, so it will report the new ones. */
@@ -328,10 +318,10 @@ void change_find_resizes(struct pod_change *change, const struct change_input *i
     }
     if (!diff->resources && input->resize.state == RESIZE_NONE)
         return;
-    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
-        JSON_EACH (container, containers_of(diff->to, list))
-            find_resize(change, input, container, list);
-    }
+    JSON_EACH (container, containers_of(diff->to, false))
+        find_resize(change, input, container, false);
+    JSON_EACH (container, containers_of(diff->to, true))
+        find_resize(change, input, container, true);
     if (input->resize.state == RESIZE_FAILED && !is_taken_back(change, input->pod))
         change_recreate_because(change, "its resize failed: %s", input->resize.why);
     if (change->resize_count == 0)

@@ -104,22 +104,22 @@ enum { PATH_MAX_LENGTH = 512 };
 /* Abbreviates key to "C", "P" or "H" where the table does. */
 static const char *table_key(const char *parent, const char *key)
 {
-    if (str_equal(parent, "spec") && (IS_ONE_OF(key, "containers", "initContainers", "ephemeralContainers")))
+    if (str_equal(parent, "spec") && IS_ONE_OF(key, "containers", "initContainers", "ephemeralContainers"))
         return "C";
-    if (str_equal(parent, "spec.C") && (IS_ONE_OF(key, "livenessProbe", "readinessProbe", "startupProbe")))
+    if (str_equal(parent, "spec.C") && IS_ONE_OF(key, "livenessProbe", "readinessProbe", "startupProbe"))
         return "P";
-    if (str_equal(parent, "spec.C.lifecycle") && (IS_ONE_OF(key, "postStart", "preStop")))
+    if (str_equal(parent, "spec.C.lifecycle") && IS_ONE_OF(key, "postStart", "preStop"))
         return "H";
     return key;
 }
 
 static bool is_default(const char *path, const cJSON *node)
 {
-    EACH (item, table, ARRAY_SIZE(table)) {
-        if (!str_equal(item->path, path))
+    EACH (row, table, ARRAY_SIZE(table)) {
+        if (!str_equal(row->path, path))
             continue;
         CLEANUP_FREE char *text = json_print(node);
-        return str_equal(text, item->value);
+        return str_equal(text, row->value);
     }
     return false;
 }
@@ -168,15 +168,10 @@ static const char *omitted_pull_policy(const char *image)
     if (!image || !*image)
         return NULL;
     const char *slash = strrchr(image, '/');
-    const char *tag = strrchr(slash ? slash : image, ':');
+    const char *tag = strrchr(slash ?: image, ':');
     bool digest = strchr(image, '@') != NULL;
     bool latest = !digest && (!tag || str_equal(tag, ":latest"));
     return latest ? "Always" : "IfNotPresent";
-}
-
-static void strip_pull_policy(cJSON *container)
-{
-    remove_if(container, "imagePullPolicy", omitted_pull_policy(json_str(container, "image")));
 }
 
 /* A request defaults to the limit. */
@@ -211,7 +206,7 @@ static void strip_related(cJSON *template)
     static const char *const lists[] = {"containers", "initContainers"};
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
         JSON_EACH_MUTABLE (container, json_get(spec, lists[list])) {
-            strip_pull_policy(container);
+            remove_if(container, "imagePullPolicy", omitted_pull_policy(json_str(container, "image")));
             strip_requests(container);
             if (host_network)
                 strip_host_ports(container);

@@ -105,8 +105,7 @@ static void read_crashes(const struct health_input *input, struct pod_health *he
     if (crashed && is_between_crashes(input, health, crashed))
         health->between_crashes = crashed;
     health->fails_first_start = pod->ready != IS_TRUE && !pod->was_ready && health_count_crashes(pod) > 0;
-    for (size_t i = 0; i < pod->container_count; i++) {
-        const struct cached_container *container = &pod->containers[i];
+    EACH (container, pod->containers, pod->container_count) {
         if (!container->is_default)
             continue;
         health->database_fails = container == health->failing || container == health->between_crashes;

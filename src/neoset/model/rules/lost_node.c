@@ -30,8 +30,9 @@ static bool ignores_patch(const struct cached_pod *pod)
  * container and pulls its image, which can take any time. So its silence is then no sign of a lost node. */
 static bool awaits_restart(const struct cached_pod *pod)
 {
-    for (size_t i = 0; pod->state && i < pod->state->container_count; i++) {
-        const struct container_baseline *baseline = &pod->state->containers[i];
+    if (!pod->state)
+        return false;
+    EACH (baseline, pod->state->containers, pod->state->container_count) {
         const struct cached_container *container = cached_pod_container(pod, baseline->name);
         if (container && str_equal(container->container_id, baseline->container_id))
             return true;
@@ -41,7 +42,10 @@ static bool awaits_restart(const struct cached_pod *pod)
 
 static bool has_stopped(const struct cached_pod *pod)
 {
-    return !ANY(container, pod->containers, pod->container_count, container->state != CONTAINER_TERMINATED);
+    EACH (container, pod->containers, pod->container_count)
+        if (container->state != CONTAINER_TERMINATED)
+            return false;
+    return true;
 }
 
 /* We have set our gate True, and nothing else keeps the pod from being Ready. A working kubelet would say so.

@@ -4,13 +4,8 @@
 /* The kubelet reports these reasons only after it has pulled the image. */
 static bool is_after_pull(const char *reason)
 {
-    static const char *const reasons[] = {
-        "CreateContainerConfigError", "CreateContainerError", "RunContainerError", "PreCreateHookError",
-        "PreStartHookError",          "PostStartHookError",   "CrashLoopBackOff"};
-    for (size_t i = 0; reason && i < ARRAY_SIZE(reasons); i++)
-        if (str_equal(reasons[i], reason))
-            return true;
-    return false;
+    return IS_ONE_OF(reason, "CreateContainerConfigError", "CreateContainerError", "RunContainerError",
+                     "PreCreateHookError", "PreStartHookError", "PostStartHookError", "CrashLoopBackOff");
 }
 
 /* Whether the container's image is on the node. The kubelet also reports a container that it cannot find as

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/rules/quota.h"
 
+#include "kube/spec_lists.h"
 #include "volume/quantity.h"
 
 /* In nano-units, as in struct quantity. */
@@ -19,16 +20,16 @@ static amount pod_amount(const cJSON *spec, const char *side, const char *resour
 {
     amount running = 0, peak = 0;
     JSON_EACH (container, json_get(spec, "initContainers")) {
-        amount own = read_amount(json_path(container, "resources", side, resource, NULL));
+        amount own = read_amount(json_get(container, "resources", side, resource));
         peak = MAX(peak, running + own);
         if (str_equal(json_str(container, "restartPolicy"), "Always"))
             running += own;
     }
     JSON_EACH (container, json_get(spec, "containers"))
-        running += read_amount(json_path(container, "resources", side, resource, NULL));
-    const cJSON *pod_level = json_path(spec, "resources", side, resource, NULL);
+        running += read_amount(json_get(container, "resources", side, resource));
+    const cJSON *pod_level = json_get(spec, "resources", side, resource);
     return (pod_level ? read_amount(pod_level) : MAX(running, peak)) +
-           read_amount(json_path(spec, "overhead", resource, NULL));
+           read_amount(json_get(spec, "overhead", resource));
 }
 
 struct names {
@@ -38,11 +39,9 @@ struct names {
 
 static void add_names(struct names *names, const cJSON *owner, const char *side)
 {
-    JSON_EACH (resource, json_path(owner, "resources", side, NULL)) {
-        size_t at = 0;
-        while (at < names->count && !str_equal(names->items[at], resource->string))
-            at++;
-        if (resource->string && at == names->count && at < RESOURCES_MAX)
+    JSON_EACH (resource, json_get(owner, "resources", side)) {
+        bool is_known = ANY(name, names->items, names->count, str_equal(*name, resource->string));
+        if (resource->string && !is_known && names->count < RESOURCES_MAX)
             names->items[names->count++] = resource->string;
     }
 }
@@ -51,16 +50,13 @@ static void add_usage(char **usage, const cJSON *spec, const char *side)
 {
     struct names names = {0};
     add_names(&names, spec, side);
-    JSON_EACH (container, json_get(spec, "initContainers"))
-        add_names(&names, container, side);
-    JSON_EACH (container, json_get(spec, "containers"))
+    EACH_CONTAINER (container, spec)
         add_names(&names, container, side);
     for (size_t i = 0; i < names.count; i++) {
         struct quantity total = {.nano = pod_amount(spec, side, names.items[i])};
         CLEANUP_FREE char *value = quantity_exact_text(&total);
         CLEANUP_FREE char *before = *usage;
-        *usage =
-            xasprintf("%s%s%s.%s=%s", before ? before : "", before ? "," : "", side, names.items[i], value);
+        *usage = xasprintf("%s%s%s.%s=%s", before ?: "", before ? "," : "", side, names.items[i], value);
     }
 }
 

@@ -28,7 +28,8 @@ static bool is_same_value(enum resource_key key, int64_t a, int64_t b)
     return a == b;
 }
 
-bool resize_is_reported(const struct cached_pod *pod, const char *container, enum resource_key key)
+/* The container's status has the value of its spec. */
+static bool is_reported(const struct cached_pod *pod, const char *container, enum resource_key key)
 {
     struct resources wanted, reported;
     (void)resources_list_find(pod->resources, RESOURCES_SPEC, container, &wanted);
@@ -56,7 +57,7 @@ static const char *check_container(const struct cached_pod *pod, const struct co
     if (container->state != CONTAINER_RUNNING || !container->container_id)
         return "a container is not running";
     for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++)
-        if (key != LIMITS_CPU && !resize_is_reported(pod, resize->container, key))
+        if (key != LIMITS_CPU && !is_reported(pod, resize->container, key))
             return "the kubelet does not report the new values";
     if (str_equal(container->container_id, resize->container_id))
         return NULL;
@@ -78,7 +79,7 @@ static bool reports_cpu_limits(const struct cached_pod *pod)
 {
     EACH (resize, pod->state->resizes, pod->state->resize_count) {
         const char *name = resize->container;
-        if (cached_pod_container(pod, name) && !resize_is_reported(pod, name, LIMITS_CPU))
+        if (cached_pod_container(pod, name) && !is_reported(pod, name, LIMITS_CPU))
             return false;
     }
     return true;

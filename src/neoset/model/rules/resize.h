@@ -38,8 +38,6 @@ struct resize_progress {
 /* observation may be NULL. */
 struct resize_progress resize_check(const struct cached_pod *pod, const struct pod_observation *observation,
                                     int64_t boot_us);
-/* The container's status has the value of its spec. */
-bool resize_is_reported(const struct cached_pod *pod, const char *container, enum resource_key key);
 /* Adds the resizes to an announcement, with the containers that an earlier resize has changed already. */
 void resize_announce(struct in_place_state *state, const struct cached_pod *pod,
                      const struct container_resize *resizes, size_t count);

@@ -50,7 +50,7 @@ char *resource_text(enum resource_key key, int64_t milli)
 
 static const cJSON *find_value(const cJSON *field, enum resource_key key)
 {
-    return json_path(field, resource_side(key), resource_name(key), NULL);
+    return json_get(field, resource_side(key), resource_name(key));
 }
 
 struct resources resources_read(const cJSON *field)

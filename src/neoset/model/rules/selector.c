@@ -15,7 +15,7 @@ static bool expression_matches(const cJSON *expression, const cJSON *labels)
     const char *key = json_str(expression, "key");
     const char *operator = json_str(expression, "operator");
     const cJSON *values = json_get(expression, "values");
-    const char *label = key ? json_str(labels, key) : NULL;
+    const char *label = json_str(labels, key);
     if (!key || !operator)
         return false;
     if (str_equal(operator, "In"))
@@ -29,22 +29,19 @@ static bool expression_matches(const cJSON *expression, const cJSON *labels)
     return false;
 }
 
-static bool has_children(const cJSON *node)
-{
-    return node && node->child;
-}
-
 bool selector_matches(const cJSON *selector, const cJSON *labels)
 {
     const cJSON *wanted = json_get(selector, "matchLabels");
     const cJSON *expressions = json_get(selector, "matchExpressions");
-    if (!has_children(wanted) && !has_children(expressions))
+    if (!json_first(wanted) && !json_first(expressions))
         return false;
-    JSON_EACH (item, wanted) {
-        if (!cJSON_IsString(item) || !str_equal(json_str(labels, item->string), item->valuestring))
+    JSON_EACH (label, wanted)
+        if (!cJSON_IsString(label) || !str_equal(json_str(labels, label->string), label->valuestring))
             return false;
-    }
-    return !JSON_ANY(item, expressions, !expression_matches(item, labels));
+    JSON_EACH (expression, expressions)
+        if (!expression_matches(expression, labels))
+            return false;
+    return true;
 }
 
 /* values joined by commas. */
@@ -80,15 +77,15 @@ static int add_expression(struct buf *text, const cJSON *expression)
 
 static int add_labels(struct buf *text, const cJSON *labels)
 {
-    if (!has_children(labels))
+    if (!json_first(labels))
         return 0;
     CLEANUP_FREE char *sorted_text = json_print_sorted(labels);
     CLEANUP_JSON cJSON *sorted = NULL;
     int result = json_parse(sorted_text, strlen(sorted_text), &sorted, NULL);
-    JSON_EACH (item, sorted) {
-        if (!cJSON_IsString(item))
+    JSON_EACH (label, sorted) {
+        if (!cJSON_IsString(label))
             return -ERROR_INVALID;
-        result |= buf_addf(text, "%s%s=%s", text->length ? "," : "", item->string, item->valuestring);
+        result |= buf_addf(text, "%s%s=%s", text->length ? "," : "", label->string, label->valuestring);
     }
     return result;
 }
@@ -97,24 +94,22 @@ char *selector_print(const cJSON *selector)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(SELECTOR_TEXT_MAX);
     int result = add_labels(&text, json_get(selector, "matchLabels"));
-    JSON_EACH (item, json_get(selector, "matchExpressions")) {
+    JSON_EACH (expression, json_get(selector, "matchExpressions")) {
         if (text.length)
             result |= buf_add_char(&text, ',');
-        result |= add_expression(&text, item);
+        result |= add_expression(&text, expression);
     }
     return result == 0 ? buf_take(&text) : NULL;
 }
 
 char *labels_print(const cJSON *labels)
 {
-    static const char *const own[] = {NEOSET_REVISION_LABEL, NEOSET_INDEX_LABEL, NEOSET_POD_NAME_LABEL};
     CLEANUP_BUF struct buf text = BUF_INIT(SELECTOR_TEXT_MAX);
     JSON_EACH (label, labels) {
-        bool is_own = !cJSON_IsString(label);
-        for (size_t i = 0; i < ARRAY_SIZE(own); i++)
-            is_own = is_own || strcmp(label->string, own[i]) == 0;
+        bool is_own =
+            IS_ONE_OF(label->string, NEOSET_REVISION_LABEL, NEOSET_INDEX_LABEL, NEOSET_POD_NAME_LABEL);
         /* The API server accepts no labels that would overflow the buffer. */
-        if (!is_own)
+        if (cJSON_IsString(label) && !is_own)
             (void)buf_addf(&text, "%s=%s\n", label->string, label->valuestring);
     }
     return buf_take(&text);
@@ -126,7 +121,7 @@ bool selector_matches_text(const char *selector, const char *labels)
     if (!selector || json_parse(selector, strlen(selector), &tree, NULL) < 0)
         return false;
     CLEANUP_JSON cJSON *object = json_new_object();
-    for (const char *at = labels ? labels : ""; *at;) {
+    for (const char *at = labels ?: ""; *at;) {
         const char *equals = strchr(at, '=');
         const char *end = equals ? strchr(equals, '\n') : NULL;
         if (!end)

@@ -152,7 +152,7 @@ const char *spelling_default_pull_policy(const char *image)
     if (!image || !*image)
         return NULL;
     const char *slash = strrchr(image, '/');
-    const char *tag = strpbrk(slash ? slash : image, ":@");
+    const char *tag = strpbrk(slash ?: image, ":@");
     return !tag || str_equal(tag, ":latest") || str_starts_with(tag, ":latest@") ? "Always" : "IfNotPresent";
 }
 

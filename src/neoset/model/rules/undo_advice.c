@@ -47,7 +47,7 @@ static void compare_templates(const char *present, const char *earlier, struct u
     JSON_EACH (annotation, diff.annotations) {
         /* An annotation that only the present template has is null in the diff. */
         const cJSON *written = cJSON_IsNull(annotation)
-                                   ? json_path(diff.from, "metadata", "annotations", annotation->string, NULL)
+                                   ? json_get(diff.from, "metadata", "annotations", annotation->string)
                                    : annotation;
         if (!written || !template_is_config_hash(written))
             has_other_change = true;

@@ -153,8 +153,7 @@ bool plan_choose_hook_form(struct plan *plan, const struct hook_run *run, struct
     if (!plan->snapshot->can_dry_run || !has_other_forms(plan, run, *target))
         return true;
     /* While the hook's pod is being created, it may exist already, and the dry run would conflict with it. */
-    struct neoset_open_step open;
-    if (plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open))
+    if (plan_has_open_step(plan, KUBE_POD, run->pod))
         return true;
     if (has_result(admission) && plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US)
         return true;

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Restores the identity labels of a pod, because Services select on them, and corrects its revision label. */
+#include "base/json_make.h"
 #include "neoset/plan/act/act.h"
 
 static void patch_labels(struct plan *plan, const struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
-    CLEANUP_JSON cJSON *body = json_new_object();
-    cJSON *labels = json_add_object(json_add_object(body, "metadata"), "labels");
-    json_add_str(labels, NEOSET_REVISION_LABEL, slot->revision_name);
-    body_restore_identity(labels, pod);
+    CLEANUP_JSON cJSON *body =
+        json_make("{metadata: {labels: {%s: %s}}}", NEOSET_REVISION_LABEL, slot->revision_name);
+    body_restore_identity(json_get(body, "metadata", "labels"), pod);
     if (slot->open_step ? !slot->open_step->in_doubt : !plan_restarts_nothing(plan, slot, body))
         return;
     struct step_request *request = plan_pod_request(plan, STEP_PATCH, pod, "adopt");

@@ -64,8 +64,7 @@ static bool is_adoptable(const struct plan *plan, struct match *last, const stru
  * stays an orphan, and still tells what a pod runs. */
 static bool is_refused(const struct plan *plan, const struct cached_revision *orphan)
 {
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_REVISION, orphan->name, STEP_ADOPT);
+    const struct refusal *refusal = plan_refusal(plan, KUBE_REVISION, orphan->name, STEP_ADOPT);
     return refusal && refusal->http == 422;
 }
 

@@ -61,7 +61,7 @@ static bool pull_ahead_for(struct plan *plan, const struct slot *slot, const str
         kept[k] |= plan->snapshot->prefetches[k] == need->pod;
     if (need->pod)
         return may_create;
-    if (observed_refusal(plan->snapshot->observed, KUBE_POD, need->name, STEP_CREATE_POD))
+    if (plan_refusal(plan, KUBE_POD, need->name, STEP_CREATE_POD))
         return false;
     if (observed_prefetch(plan->snapshot->observed, need->name)) /* it was tried, and given up */
         return may_create;

@@ -44,8 +44,7 @@ struct step_request *prefetch_create_request(struct plan *plan, const struct slo
     CLEANUP_FREE char *images = prefetch_images_text(need);
     struct step_request *request =
         plan_request(plan, STEP_CREATE_POD, KUBE_POD, need->name, NULL, NULL, "rollout");
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_POD, need->name, STEP_CREATE_POD);
+    const struct refusal *refusal = plan_refusal(plan, KUBE_POD, need->name, STEP_CREATE_POD);
     int rejected = rejected_forms(refusal);
     CLEANUP_JSON cJSON *template =
         need->hook ? json_copy(need->template) : body_parse(plan->update_revision->template_text);
@@ -70,19 +69,15 @@ int64_t prefetch_limit_us(const struct plan *plan)
 
 bool prefetch_fails_to_pull(const struct cached_pod *pod)
 {
-    for (size_t i = 0; pod && i < pod->container_count; i++)
-        if (pod->containers[i].state == CONTAINER_WAITING &&
-            kubelet_reason_is_pull(pod->containers[i].reason))
-            return true;
-    return false;
+    return pod && ANY(container, pod->containers, pod->container_count,
+                      container->state == CONTAINER_WAITING && kubelet_reason_is_pull(container->reason));
 }
 
 char *prefetch_obstacle(struct plan *plan, const struct prefetch_need *need)
 {
     const struct cached_pod *pod = need->pod;
     if (!pod) {
-        const struct refusal *refusal =
-            observed_refusal(plan->snapshot->observed, KUBE_POD, need->name, STEP_CREATE_POD);
+        const struct refusal *refusal = plan_refusal(plan, KUBE_POD, need->name, STEP_CREATE_POD);
         /* After a 409 the watch soon delivers the pod, unless it is not ours. */
         bool taken = refusal && refusal->http == 409 && refusal->count < TAKEN_MAX;
         if (!refusal || taken || plan_step_only_saves_time(refusal->fingerprint))
@@ -97,7 +92,7 @@ char *prefetch_obstacle(struct plan *plan, const struct prefetch_need *need)
     if (!prefetch_is_ours(plan, pod))
         return xasprintf("the pod %s has another owner", pod->name);
     if (prefetch_state_of(pod) == PREFETCH_ENDED)
-        return xasprintf("the prefetch pod terminated: %s", pod->reason ? pod->reason : "no reason given");
+        return xasprintf("the prefetch pod terminated: %s", pod->reason ?: "no reason given");
     /* A pod without a sandbox is not given up: some kubelets report a slow first pull in the same way. */
     bool is_unseen = prefetch_state_of(pod) == PREFETCH_UNSEEN;
     if ((!is_unseen && prefetch_state_of(pod) != PREFETCH_INITIALIZING) || pod->deleting)

@@ -18,10 +18,10 @@ char *prefetch_name(const struct cached_set *set, const char *node, const struct
     sha256_begin(hash);
     sha256_add(hash, set->uid, strlen(set->uid) + 1);
     sha256_add(hash, node, strlen(node) + 1);
-    for (size_t i = 0; i < count; i++) {
-        uint8_t policy = (uint8_t)images[i].policy;
-        sha256_add(hash, images[i].container, strlen(images[i].container) + 1);
-        sha256_add(hash, images[i].image, strlen(images[i].image) + 1);
+    EACH (image, images, count) {
+        uint8_t policy = (uint8_t)image->policy;
+        sha256_add(hash, image->container, strlen(image->container) + 1);
+        sha256_add(hash, image->image, strlen(image->image) + 1);
         sha256_add(hash, &policy, sizeof(policy));
     }
     uint8_t digest[SHA256_SIZE];

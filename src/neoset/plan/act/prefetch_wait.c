@@ -28,7 +28,7 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
                           const char *why)
 {
     CLEANUP_FREE char *images = prefetch_images_text(need);
-    const char *message = why ? why : need->message ? need->message : "the pull did not finish";
+    const char *message = why ?: need->message ?: "the pull did not finish";
     bool lacks_sandbox = !need->message && need->pod && prefetch_state_of(need->pod) == PREFETCH_NO_SANDBOX;
     const char *remedy =
         why ? "Correct that, or set prefetch to IfPossible"
@@ -90,9 +90,7 @@ void prefetch_report_skipped(struct plan *plan, const struct slot *slot, const s
 /* The prefetch has not started, because the pod that it is for must return to service first. */
 static bool is_not_started(const struct plan *plan, const struct prefetch_need *need, const char *why)
 {
-    struct neoset_open_step open;
-    return !need->pod && !why &&
-           !plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, need->name, &open);
+    return !need->pod && !why && !plan_has_open_step(plan, KUBE_POD, need->name);
 }
 
 bool prefetch_keep_waiting(struct plan *plan, const struct slot *slot, const struct prefetch_need *need)
@@ -118,12 +116,12 @@ bool prefetch_keep_waiting(struct plan *plan, const struct slot *slot, const str
     if (expired && plan->spec->pause)
         return false; /* a pause resets the failure */
     prefetch_wait(plan, need, is_not_started(plan, need, why));
-    if (expired) {
-        report_failed(plan, slot, need, why);
-        if (!need->pod) /* admission may accept it later */
-            prefetch_create(plan, slot, need);
+    if (!expired) {
+        prefetch_report_waiting(plan, slot, need, why);
         return true;
     }
-    prefetch_report_waiting(plan, slot, need, why);
+    report_failed(plan, slot, need, why);
+    if (!need->pod) /* admission may accept it later */
+        prefetch_create(plan, slot, need);
     return true;
 }

@@ -51,7 +51,7 @@ static void report_rejection(struct plan *plan, const struct slot *slot, const c
     const char *quota = strstr(message, QUOTA_EXCEEDED);
     CLEANUP_FREE char *text =
         xasprintf("%s is not recreated: the API server would reject its replacement: %.500s", slot->pod->name,
-                  quota ? quota : message);
+                  quota ?: message);
     plan_note_refusal(plan, text);
     plan_report(plan, MESSAGE_REFUSED, "%s. %s a corrected template.", text,
                 quota ? "Raise the quota, or apply" : "Apply");
@@ -82,7 +82,7 @@ bool plan_check_replacement(struct plan *plan, const struct slot *slot)
     else
         plan_request_dry_run(plan, plan->update_revision->template_text, plan->update_revision->name);
     if (answered && !fits && !may_lag)
-        report_rejection(plan, slot, dry_run.message ? dry_run.message : "no reason given");
+        report_rejection(plan, slot, dry_run.message ?: "no reason given");
     else
         plan_repeat_refusal(plan);
     if (dry_run.is_failing)

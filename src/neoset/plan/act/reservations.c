@@ -32,8 +32,7 @@ void plan_poll_budget(struct plan *plan, int64_t interval_us)
 /* True while a rejected write backs off. */
 static bool is_rejected(struct plan *plan, const struct slot *slot, enum step_kind kind)
 {
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_BUDGET, plan->set->budget, kind);
+    const struct refusal *refusal = plan_refusal(plan, KUBE_BUDGET, plan->set->budget, kind);
     if (!refusal_is_rejection(refusal))
         return false;
     plan_report_as(plan, MESSAGE_REFUSED, NEOSET_DISRUPTION_BUDGET,
@@ -64,7 +63,7 @@ void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind
     request->body = kind == STEP_UNRESERVE ? budget_unreserve_body(pod)
                     : is_hold              ? budget_entry_body(pod, plan->snapshot->wall_us)
                                            : budget_reserve_body(budget, pod, plan->snapshot->wall_us);
-    request->fingerprint = xasprintf("%s/%s/%s", step_kind_info(kind)->text, pod, version ? version : "");
+    request->fingerprint = xasprintf("%s/%s/%s", step_kind_info(kind)->text, pod, version ?: "");
     const char *verb = kind == STEP_UNRESERVE            ? "release its"
                        : budget_lists(budget, pod, NULL) ? "renew its"
                        : is_hold                         ? "until it has caught up, count it as a"
@@ -200,7 +199,7 @@ static void keep_waiting(struct plan *plan)
 static bool is_read_after_last_loss(struct plan *plan)
 {
     int64_t age_us = FRESH_US;
-    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
+    EACH (slot, plan->slots, plan->slot_count)
         if (slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER)
             age_us = MIN(age_us, (plan->snapshot->boot_us - slot->seen->not_ready_boot_us) / 2 + 1);
     return is_read_within(plan, age_us);
@@ -221,7 +220,7 @@ bool plan_reserve(struct plan *plan, struct slot *slot)
     if (!budget_is_exceeded(plan_budget(plan)))
         return is_fresh;
     CLEANUP_FREE char *obstacle = budget_obstacle(plan_budget(plan), slot->pod, &is_lasting);
-    wait_for_budget(plan, slot, obstacle ? obstacle : "too few pods are healthy.", is_lasting);
+    wait_for_budget(plan, slot, obstacle ?: "too few pods are healthy.", is_lasting);
     return false;
 }
 

@@ -111,8 +111,7 @@ static bool settle(struct plan *plan, const struct slot *slot, const struct cach
     /* A patch that is in flight or in doubt may follow an older retention policy, and could still add an
      * owner. So the PVC is not settled yet. That matters only with may_gain: until all PVCs have settled for
      * this generation, and just before a scale-down deletes the pod. */
-    struct neoset_open_step open;
-    if (!may_gain || !plan->snapshot->open_step(plan->snapshot->context, KUBE_CLAIM, claim->name, &open))
+    if (!may_gain || !plan_has_open_step(plan, KUBE_CLAIM, claim->name))
         return is_right;
     plan->retention_pending = true;
     return false;
@@ -122,8 +121,7 @@ bool plan_retain_claims(struct plan *plan, const struct slot *slot)
 {
     bool settled = true;
     EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
-        CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, slot->ordinal);
-        const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
+        const struct cached_claim *claim = plan_find_claim(plan, claim_template, slot->ordinal);
         settled = (!claim || settle(plan, slot, claim, true)) && settled;
     }
     return settled;

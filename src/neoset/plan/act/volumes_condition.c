@@ -51,8 +51,7 @@ static const struct refusal *refusal_of(const struct volumes *volumes)
      */
     if (!volumes->too_small || volumes->is_next_waiting)
         return NULL;
-    return observed_refusal(volumes->plan->snapshot->observed, KUBE_CLAIM, volumes->too_small->name,
-                            STEP_GROW_CLAIM);
+    return plan_refusal(volumes->plan, KUBE_CLAIM, volumes->too_small->name, STEP_GROW_CLAIM);
 }
 
 static char *expansion_state(const struct cached_claim *claim)
@@ -77,7 +76,7 @@ static bool has_stalled(const struct volumes *volumes)
 static void report_stall(const struct volumes *volumes, const char *progress)
 {
     struct plan *plan = volumes->plan;
-    const struct cached_claim *claim = volumes->retried ? volumes->retried : volumes->at_driver;
+    const struct cached_claim *claim = volumes->retried ?: volumes->at_driver;
     CLEANUP_FREE char *state = growth_describe_stalled(
         (enum growth)claim->growth, claim->resize_error,
         plan->spec->delete_claims_scaled
@@ -135,8 +134,10 @@ static void report_rollback(struct plan *plan, const struct claims *claims)
 /* Why a PVC that needs no expansion by us is still not known to have its size, or NULL. */
 static const char *unverified_text(const struct cached_claim *claim, const struct claim_template *template)
 {
-    if (!claim || !str_equal(claim->phase, "Bound"))
-        return claim && quantity_compare(&claim->request_value, &template->size_value) > 0
+    if (!claim)
+        return "is not Bound";
+    if (!str_equal(claim->phase, "Bound"))
+        return quantity_compare(&claim->request_value, &template->size_value) > 0
                    ? "is not Bound, so its request cannot be lowered: delete it to have it recreated"
                    : "is not Bound";
     if (quantity_compare(&claim->request_value, &template->size_value) < 0 &&
@@ -149,8 +150,9 @@ static void report_idle(const struct volumes *volumes, const char *progress)
 {
     struct plan *plan = volumes->plan;
     EACH (slot, plan->slots, plan->slot_count) {
-        for (size_t k = 0; slot->is_desired && k < plan->set->claim_template_count; k++) {
-            const struct claim_template *template = &plan->set->claim_templates[k];
+        if (!slot->is_desired)
+            continue;
+        EACH (template, plan->set->claim_templates, plan->set->claim_template_count) {
             CLEANUP_FREE char *name = body_claim_name(plan->set, template, slot->ordinal);
             const char *text =
                 unverified_text(plan->snapshot->claim(plan->snapshot->context, name), template);
@@ -211,7 +213,7 @@ static void report_progress(struct volumes *volumes, bool is_stalled)
                       state ? xasprintf("%s; %s: %s", progress, volumes->waiting->name, state)
                             : xasprintf("%s; %s is not expanded yet", progress, volumes->too_small->name));
     } else if (volumes->waiting) {
-        const struct cached_claim *claim = volumes->retried ? volumes->retried : volumes->waiting;
+        const struct cached_claim *claim = volumes->retried ?: volumes->waiting;
         CLEANUP_FREE char *state = expansion_state(claim);
         set_condition(plan, "Resizing", MESSAGE_CREATING,
                       xasprintf("%s; %s: %s", progress, claim->name, state));

@@ -2,70 +2,43 @@
  *
  * Asks src/volume/decide which PVCs to expand. It reads JSON, so the cached objects are turned back into
  * that. */
+#include "base/json_make.h"
+#include "neoset/model/cache/object_read.h"
 #include "neoset/plan/act/volumes_internal.h"
-
-static cJSON *named(const char *name, cJSON **ret_metadata)
-{
-    cJSON *object = json_new_object();
-    *ret_metadata = json_add_object(object, "metadata");
-    json_add_str(*ret_metadata, "name", name);
-    return object;
-}
 
 static cJSON *set_json(const struct cached_set *set)
 {
-    cJSON *metadata = NULL;
-    cJSON *object = named(set->name, &metadata);
-    json_add_str(metadata, "namespace", set->namespace);
-    cJSON *templates = json_add_array(json_add_object(object, "spec"), "volumeClaimTemplates");
+    cJSON *templates = json_new_array();
     EACH (claim_template, set->claim_templates, set->claim_template_count) {
-        cJSON *template = NULL;
-        const char *text = claim_template->text;
-        if (json_parse(text, strlen(text), &template, NULL) == 0)
+        cJSON *template = object_parse(claim_template->text);
+        if (template)
             json_append_item(templates, template);
     }
-    return object;
+    return json_make("{metadata: {name: %s, namespace: %s}, spec: {volumeClaimTemplates: %p}}", set->name,
+                     set->namespace, templates);
 }
 
 static cJSON *claim_json(const struct cached_claim *claim)
 {
-    cJSON *metadata = NULL;
-    cJSON *object = named(claim->name, &metadata);
-    json_add_str(metadata, "uid", claim->uid ? claim->uid : "");
-    json_add_str(metadata, "resourceVersion", claim->version ? claim->version : "");
-    cJSON *spec = json_add_object(object, "spec");
-    if (claim->class)
-        json_add_str(spec, "storageClassName", claim->class);
-    if (claim->attributes) /* volume_attributes_of() gives the same list back */
-        json_add_str(spec, "volumeAttributesClassName", claim->attributes);
-    if (claim->request)
-        json_add_str(json_add_object(json_add_object(spec, "resources"), "requests"), "storage",
-                     claim->request);
-    cJSON *status = json_add_object(object, "status");
-    if (claim->phase)
-        json_add_str(status, "phase", claim->phase);
-    if (claim->capacity)
-        json_add_str(json_add_object(status, "capacity"), "storage", claim->capacity);
-    return object;
+    cJSON *resources = claim->request ? json_make("{requests: {storage: %s}}", claim->request) : NULL;
+    /* volume_attributes_of() gives the same list of attributes back. */
+    cJSON *spec = json_make("{storageClassName: %p, volumeAttributesClassName: %p, resources: %p}",
+                            json_optional_str(claim->class), json_optional_str(claim->attributes), resources);
+    cJSON *capacity = claim->capacity ? json_make("{storage: %s}", claim->capacity) : NULL;
+    cJSON *status = json_make("{phase: %p, capacity: %p}", json_optional_str(claim->phase), capacity);
+    return json_make("{metadata: {name: %s, uid: %s, resourceVersion: %s}, spec: %p, status: %p}",
+                     claim->name, claim->uid ?: "", claim->version ?: "", spec, status);
 }
 
-/* Our pods, with the PVCs that they use. */
-static void add_pods(const struct plan *plan, cJSON *pods)
+/* One of our pods, with the PVCs that it uses. */
+static cJSON *pod_json(const struct plan *plan, const struct slot *slot)
 {
-    EACH (slot, plan->slots, plan->slot_count) {
-        if (!slot_is_ours(slot))
-            continue;
-        cJSON *metadata = NULL;
-        cJSON *pod = named(slot->pod->name, &metadata);
-        cJSON *all = json_add_array(json_add_object(pod, "spec"), "volumes");
-        EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
-            CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, slot->ordinal);
-            cJSON *volume = json_new_object();
-            json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", name);
-            json_append_item(all, volume);
-        }
-        json_append_item(pods, pod);
+    cJSON *volumes = json_new_array();
+    EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
+        CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, slot->ordinal);
+        json_append_item(volumes, json_make("{persistentVolumeClaim: {claimName: %s}}", name));
     }
+    return json_make("{metadata: {name: %s}, spec: {volumes: %p}}", slot->pod->name, volumes);
 }
 
 /* The controller does not read StorageClasses. The API server rejects what a class does not allow. */
@@ -83,8 +56,9 @@ void volumes_decide(const struct plan *plan, struct volume_decision *ret)
             json_append_item(claims, claim_json(snapshot->claims[i]));
     for (size_t i = 0; i < snapshot->rival_count; i++)
         json_append_item(others, set_json(snapshot->rivals[i]));
-    if (snapshot->rival_count > 0)
-        add_pods(plan, pods);
+    EACH (slot, plan->slots, plan->slot_count)
+        if (snapshot->rival_count > 0 && slot_is_ours(slot))
+            json_append_item(pods, pod_json(plan, slot));
     volume_decide_claims(
         &(struct volume_input){.desired = desired, .claims = claims, .others = others, .pods = pods}, ret);
 }

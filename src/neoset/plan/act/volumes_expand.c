@@ -47,15 +47,9 @@ static int expand(struct plan *plan, const struct volume_item *claim)
         plan_request(plan, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name, claim->uid, claim->version, "resize");
     request->body = growth_patch(claim->to);
     request->fingerprint = xasprintf("grow/%s", claim->to);
-    request->reason = quantity_restore_units(
-        xasprintf("%s: %s -> %s", claim->name, claim->from ? claim->from : "no size", claim->to));
+    request->reason =
+        quantity_restore_units(xasprintf("%s: %s -> %s", claim->name, claim->from ?: "no size", claim->to));
     return plan_emit(plan, request);
-}
-
-static bool has_open_step(const struct plan *plan, const char *claim)
-{
-    struct neoset_open_step open = {0};
-    return plan->snapshot->open_step(plan->snapshot->context, KUBE_CLAIM, claim, &open);
 }
 
 /* The API server checks one PVC at a time, and an expansion cannot be undone. So none is expanded unless all
@@ -64,7 +58,7 @@ bool volumes_fit_quotas(struct plan *plan, const struct volume_items *items, cha
 {
     /* An open step has passed this check, and the quotas may count it already. */
     EACH (item, items->items, items->count)
-        if (has_open_step(plan, item->name))
+        if (plan_has_open_step(plan, KUBE_CLAIM, item->name))
             return true;
     /* For a single PVC, the API server's own check is enough. */
     if (items->count < 2)
@@ -80,8 +74,9 @@ void volumes_expand(struct volumes *volumes, const struct volume_items *items, b
 {
     struct plan *plan = volumes->plan;
     bool waits = waits_for_driver(volumes);
-    for (size_t i = 0; fits && i < items->count; i++) {
-        const struct volume_item *item = &items->items[i];
+    if (!fits)
+        return;
+    EACH (item, items->items, items->count) {
         int ordinal = -1;
         struct claims *claims = volumes_claims_of(volumes, item->name, &ordinal);
         if (!claims || !is_accepted(claims))
@@ -98,7 +93,7 @@ void volumes_expand(struct volumes *volumes, const struct volume_items *items, b
         }
         bool is_first = claims->requested == 0;
         int step = expand(plan, item);
-        if (!is_first || (step < 0 && !has_open_step(plan, item->name)))
+        if (!is_first || (step < 0 && !plan_has_open_step(plan, KUBE_CLAIM, item->name)))
             continue;
         claims->requested++;
         waits = true; /* a later reconcile sees the driver's response */
@@ -113,10 +108,8 @@ void volumes_expand(struct volumes *volumes, const struct volume_items *items, b
  * of sql. If such a NeoSet exists, the PVC counts as ours only while we have the pod of its ordinal. */
 static bool is_unambiguous(const struct plan *plan, int ordinal)
 {
-    EACH (slot, plan->slots, plan->slot_count)
-        if (slot->ordinal == ordinal && slot_is_ours(slot))
-            return true;
-    return plan->snapshot->rival_count == 0;
+    const struct slot *slot = plan_find_slot(plan, ordinal);
+    return (slot && slot_is_ours(slot)) || plan->snapshot->rival_count == 0;
 }
 
 void volumes_lower_requests(const struct volumes *volumes)

@@ -219,8 +219,8 @@ void volumes_accept_sizes(struct volumes *volumes)
 
 const struct cached_claim *volumes_first_infeasible(const struct volumes *volumes)
 {
-    EACH (item, volumes->of, volumes->plan->set->claim_template_count)
-        if (item->infeasible)
-            return item->infeasible;
+    EACH (claims, volumes->of, volumes->plan->set->claim_template_count)
+        if (claims->infeasible)
+            return claims->infeasible;
     return NULL;
 }

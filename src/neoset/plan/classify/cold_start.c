@@ -24,7 +24,7 @@ bool plan_update_has_failed(const struct plan *plan)
     EACH (run, plan->next.hooks.items, plan->next.hooks.count)
         has_failed |= hook_run_is_for_update(run) && hook_run_failures(run) > 0 &&
                       str_equal(run->revision, plan->next.update_revision);
-    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
+    EACH (slot, plan->slots, plan->slot_count)
         has_failed |= slot->updated && fails_on_own_image(slot);
     /* Without status.coldStart, nothing remembers a crash in the moments when the container runs, so restarts
      * count. But pods may have had the current revision for months, so their restarts say nothing about a
@@ -38,7 +38,7 @@ bool plan_update_has_failed(const struct plan *plan)
 static bool has_started(const struct plan *plan)
 {
     int live = 0;
-    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++) {
+    EACH (slot, plan->slots, plan->slot_count) {
         if (!slot_is_live(slot))
             continue;
         if (!slot->updated && !(slot->is_desired && plan_is_held_back(plan, slot)))

@@ -198,7 +198,7 @@ static void track_first_pod(struct plan *plan, const struct slot *slot)
     CLEANUP_FREE char *text = *trouble ? xasprintf("%s is failing: %s", slot->pod->name, trouble)
                                        : xasprintf("%s did not become ready", slot->pod->name);
     plan_fail(plan, FAILURE_DEADLINE);
-    plan->waited_for = plan->waited_for ? plan->waited_for : slot;
+    plan->waited_for = plan->waited_for ?: slot;
     record_failure(plan, slot, text);
     CLEANUP_FREE char *also = plan->spec->strategy == NEOSET_ON_DELETE
                                   ? xstrdup(", and delete the pod")

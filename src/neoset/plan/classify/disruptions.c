@@ -57,8 +57,7 @@ bool plan_is_stuck(struct plan *plan, const struct slot *slot)
     if (slot->pod)
         return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
     CLEANUP_FREE char *name = slot_name(plan, slot);
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_POD, name, STEP_CREATE_POD);
+    const struct refusal *refusal = plan_refusal(plan, KUBE_POD, name, STEP_CREATE_POD);
     return refusal_is_rejection(refusal);
 }
 

@@ -52,12 +52,11 @@ void plan_observe_liveness(struct plan *plan)
 {
     if (!plan->active || !plan_update_revision_is_stored(plan))
         return;
-    const char *stored = plan->set->in_place_suspended;
-    for (size_t i = 0; !stored && !plan->in_place_suspended && i < plan->slot_count; i++) {
-        const struct cached_container *killed = find_killed(plan, &plan->slots[i]);
+    if (plan->set->in_place_suspended)
+        str_replace(&plan->in_place_suspended, plan->set->in_place_suspended);
+    EACH (slot, plan->slots, plan->slot_count) {
+        const struct cached_container *killed = plan->in_place_suspended ? NULL : find_killed(plan, slot);
         if (killed && has_outdated_pod(plan))
-            plan->in_place_suspended = explain(plan->slots[i].pod, killed);
+            plan->in_place_suspended = explain(slot->pod, killed);
     }
-    if (stored)
-        str_replace(&plan->in_place_suspended, stored);
 }

@@ -71,7 +71,10 @@ static bool template_drops_config(const struct plan *plan, const struct slot *sl
 {
     CLEANUP_JSON cJSON *needed = template_required_config(slot->revision->template_text);
     CLEANUP_JSON cJSON *kept = template_required_config(plan->update_revision->template_text);
-    return JSON_ANY(name, needed, !json_has_str(kept, name->valuestring));
+    JSON_EACH (name, needed)
+        if (!json_has_str(kept, name->valuestring))
+            return true;
+    return false;
 }
 
 /* Sets missing_config, and returns whether that is certain enough to act on. */

@@ -9,19 +9,14 @@ enum { PARTITION_CLOSED = INT32_MAX };
 /* Pods that become available within this time are recorded as done in one write. */
 #define DONE_TOGETHER_US (1 * US_PER_S)
 
-static const struct cached_revision *find_revision(const struct plan *plan, const char *name)
-{
-    return revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, name);
-}
-
 /* --- the current revision ------------------------------------------------------------------------------- */
 
 /* The API server cannot update every revision, so the current one may have to stay an orphan. */
 static const struct cached_revision *find_current(const struct plan *plan)
 {
     const char *name = plan->next.current_revision;
-    const struct cached_revision *owned = find_revision(plan, name);
-    return owned ? owned : revision_find(plan->snapshot->orphans, plan->snapshot->orphan_count, name);
+    return plan_find_revision(plan, name)
+               ?: revision_find(plan->snapshot->orphans, plan->snapshot->orphan_count, name);
 }
 
 /* The revision of the lowest ordinal that has one, or NULL. A terminating orphan is never adopted, but it
@@ -52,7 +47,7 @@ static const struct cached_revision *held_revision(const struct plan *plan)
             continue;
         if (slot->is_primary)
             return slot->revision;
-        first = first ? first : slot->revision;
+        first = first ?: slot->revision;
         count++;
     }
     return count >= MIN(plan->spec->partition, plan->spec->replicas - 1) ? first : NULL;
@@ -93,7 +88,7 @@ static void ensure_current(struct plan *plan)
         return;
     bool is_lost = next->current_revision != NULL;
     const struct cached_revision *current =
-        is_lost ? find_revision(plan, next->update_revision) : guess_current(plan);
+        is_lost ? plan_find_revision(plan, next->update_revision) : guess_current(plan);
     if (!current && !plan->dry_run_pending)
         current = plan->template_revision;
     if (!current)
@@ -142,7 +137,7 @@ static bool is_complete(const struct plan *plan)
 static void finish_if_complete(struct plan *plan)
 {
     struct rollout_status *next = &plan->next;
-    if (!next->update_revision || !find_revision(plan, next->update_revision) || !is_complete(plan))
+    if (!next->update_revision || !plan_find_revision(plan, next->update_revision) || !is_complete(plan))
         return;
     str_replace(&next->current_revision, next->update_revision);
     next->current_was_available = true;
@@ -251,8 +246,8 @@ static bool only_more_are_done(const struct plan *plan)
     const struct rollout_status *stored = &plan->stored;
     struct rollout_status without = plan->next;
     without.done = stored->done;
-    for (size_t i = 0; i < stored->done.count; i++)
-        if (!ordinals_has(&plan->next.done, stored->done.items[i]))
+    EACH (ordinal, stored->done.items, stored->done.count)
+        if (!ordinals_has(&plan->next.done, *ordinal))
             return false;
     return plan->next.done.count > stored->done.count && rollout_status_equal(stored, &without);
 }
@@ -411,7 +406,7 @@ void plan_progress(struct plan *plan)
         rollout_status_copy(next, &plan->stored);
     }
     plan->current_revision = find_current(plan);
-    plan->update_revision = find_revision(plan, next->update_revision);
+    plan->update_revision = plan_find_revision(plan, next->update_revision);
     set_image(&next->current_image, plan->current_revision);
     set_image(&next->target_image, plan->update_revision);
     delay_done(plan);

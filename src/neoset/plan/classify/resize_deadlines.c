@@ -21,7 +21,7 @@ void plan_track_resizes(struct plan *plan)
                                                   .limit_us = plan_resize_limit_us(plan, slot),
                                                   .reason = "until its new CPU and memory are in force",
                                                   .held = plan->spec->pause || slot_lost_node(slot)});
-        plan->waited_for = plan->waited_for ? plan->waited_for : slot;
+        plan->waited_for = plan->waited_for ?: slot;
         plan_report(plan, MESSAGE_UPDATING, "%s is being resized: %s.", slot->pod->name, slot->resize.why);
         if (!slot->resize_is_late || plan->spec->pause)
             continue;

@@ -14,8 +14,7 @@ static bool has_pod(const struct plan *plan, int ordinal)
 static bool has_data(const struct plan *plan, int ordinal)
 {
     EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
-        CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, ordinal);
-        const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
+        const struct cached_claim *claim = plan_find_claim(plan, claim_template, ordinal);
         if (claim && !claim->deleting && !claim->is_owned_by_its_pod)
             return true;
     }

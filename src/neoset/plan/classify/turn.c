@@ -33,7 +33,7 @@ static cJSON *images_left(const struct plan *plan, const struct slot *slot)
 static char *hash_templates(const struct turn_input *input)
 {
     uint64_t hash = 0;
-    for (const struct peer *peer = input->peers; peer < input->peers + input->count; peer++)
+    EACH (peer, input->peers, input->count)
         hash = hash * 31 + (peer->set ? text_hash64(peer->set->template_digest) : 0);
     return xasprintf("%016" PRIx64, hash);
 }
@@ -56,8 +56,8 @@ static void read_peers(const struct plan *plan, struct peer peers[static ORDER_M
 
 static void forget_peers(const struct turn_input *input)
 {
-    for (size_t i = 0; i < input->count; i++)
-        free((void *)input->peers[i].history.revisions);
+    EACH (peer, input->peers, input->count)
+        free((void *)peer->history.revisions);
 }
 
 /* Sets *ret_text unless it is this NeoSet's turn. */
@@ -154,7 +154,7 @@ void plan_turn(struct plan *plan)
     }
     if (!is_ordered || !plan_is_rolling_out(plan))
         return;
-    cJSON *status = plan->next.turn = plan->next.turn ? plan->next.turn : json_new_object();
+    cJSON *status = plan->next.turn = plan->next.turn ?: json_new_object();
     const struct slot *next = find_outdated(plan);
     CLEANUP_FREE char *text = NULL;
     struct turn turn = check(plan, status, &text);

@@ -62,8 +62,7 @@ static bool rules_out_resize(const struct plan *plan, const struct refusal *refu
 struct admission plan_resize_admission(const struct plan *plan, const struct slot *slot)
 {
     /* A recent rejection of the real resize outweighs the dry run. */
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_POD, slot->pod->name, STEP_RESIZE_POD);
+    const struct refusal *refusal = plan_refusal(plan, KUBE_POD, slot->pod->name, STEP_RESIZE_POD);
     if (refusal && rules_out_resize(plan, refusal))
         return (struct admission){.state = ADMISSION_INVALID, .detail = refusal->message};
     CLEANUP_FREE char *key = plan_resize_admission_key(plan, slot);

@@ -10,8 +10,7 @@ const struct budget *plan_budget(const struct plan *plan)
 
 bool plan_budget_is_being_written(const struct plan *plan)
 {
-    struct neoset_open_step open;
-    return plan->snapshot->open_step(plan->snapshot->context, KUBE_BUDGET, plan->set->budget, &open);
+    return plan_has_open_step(plan, KUBE_BUDGET, plan->set->budget);
 }
 
 bool budget_is_unknown(const struct budget *budget)

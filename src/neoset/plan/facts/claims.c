@@ -63,8 +63,7 @@ char *plan_unmounted_claim(const struct plan *plan, const struct slot *slot)
 bool plan_pod_owns_claim(const struct plan *plan, const struct slot *slot)
 {
     EACH (claim_template, plan->set->claim_templates, plan->set->claim_template_count) {
-        CLEANUP_FREE char *name = body_claim_name(plan->set, claim_template, slot->ordinal);
-        const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
+        const struct cached_claim *claim = plan_find_claim(plan, claim_template, slot->ordinal);
         if (claim && claim->is_owned_by_its_pod)
             return true;
     }

@@ -44,9 +44,10 @@ bool plan_keeps_pod(const struct plan *plan, const struct slot *slot)
 
 const struct slot *plan_next_departure(const struct plan *plan)
 {
+    if (!plan_runs_departure_hook(plan))
+        return NULL;
     const struct slot *next = NULL;
-    for (size_t i = 0; plan_runs_departure_hook(plan) && i < plan->next.hooks.count; i++) {
-        const struct hook_run *run = &plan->next.hooks.items[i];
+    EACH (run, plan->next.hooks.items, plan->next.hooks.count) {
         const struct slot *slot = plan_find_slot(plan, run->ordinal);
         if (run->kind != HOOK_BEFORE_SCALE_DOWN)
             continue;

@@ -155,6 +155,11 @@ bool plan_knows_server_version(struct plan *plan);
 char *slot_name(const struct plan *plan, const struct slot *slot);
 /* NULL if the ordinal is not desired and has no pod. */
 const struct slot *plan_find_slot(const struct plan *plan, int ordinal);
+/* The PVC of this claim template and ordinal, or NULL. */
+const struct cached_claim *plan_find_claim(const struct plan *plan, const struct claim_template *template,
+                                           int ordinal);
+/* A write to the object is in flight or in doubt. */
+bool plan_has_open_step(const struct plan *plan, enum kube_resource resource, const char *name);
 size_t plan_count_desired(const struct plan *plan, const struct ordinals *list);
 /* spec's partition excludes the pod from the rollout. */
 bool plan_is_held_back(const struct plan *plan, const struct slot *slot);

@@ -29,8 +29,8 @@ bool plan_is_being_replaced(const struct plan *plan, const struct slot *slot)
         return false;
     if (!plan->stored.current_was_available) /* the setting does not cover a first start */
         return false;
-    if (plan->snapshot
-            ->journal_is_full) /* the hook could not be stored, and the new pod would wait for that */
+    /* The hook could not be stored, and the new pod would wait for that. */
+    if (plan->snapshot->journal_is_full)
         return false;
     return had_pod(plan, slot);
 }
@@ -45,8 +45,7 @@ const struct hook_run *plan_replacement_hook(const struct plan *plan, const stru
  * so it does not wait for a status write that is rejected. */
 bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot)
 {
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_NEOSET, plan->set->name, STEP_ADVANCE);
+    const struct refusal *refusal = plan_refusal(plan, KUBE_NEOSET, plan->set->name, STEP_ADVANCE);
     return plan_is_being_replaced(plan, slot) && !refusal_is_rejection(refusal) &&
            !hook_run_equal(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE),
                            hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE));

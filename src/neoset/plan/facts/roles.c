@@ -7,8 +7,9 @@
 
 void plan_observe_roles(struct plan *plan)
 {
-    for (size_t i = 0; plan->spec->has_primary && i < plan->slot_count; i++) {
-        struct slot *slot = &plan->slots[i];
+    if (!plan->spec->has_primary)
+        return;
+    EACH_MUTABLE (slot, plan->slots, plan->slot_count) {
         slot->is_primary = slot_is_live(slot) && cached_set_is_primary(plan->set, slot->pod);
         plan->healthy_primaries += slot->is_primary && slot_is_healthy(slot);
         plan->replica_count += slot_is_ours(slot) && !slot->is_primary;
@@ -23,8 +24,7 @@ static bool may_be_ahead(const struct plan *plan, const struct slot *slot)
     const struct rollout_status *rollout = &plan->next;
     if (!slot->revision)
         return false;
-    const struct cached_revision *current =
-        revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, rollout->current_revision);
+    const struct cached_revision *current = plan_find_revision(plan, rollout->current_revision);
     if (!current || str_equal(rollout->current_revision, rollout->update_revision))
         return true;
     return slot->revision->number > current->number || slot->revision->created_us > current->created_us;

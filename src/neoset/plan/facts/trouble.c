@@ -46,9 +46,10 @@ const char *slot_exited_container(const struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
     const struct cached_container *unpatched = NULL, *patched = NULL;
-    for (size_t i = 0; slot->has_crashed && i < pod->container_count; i++) {
-        const struct cached_container *each = &pod->containers[i];
-        bool is_patched = pod->state && in_place_state_container(pod->state, each->name);
+    if (!slot->has_crashed)
+        return NULL;
+    EACH (each, pod->containers, pod->container_count) {
+        bool is_patched = in_place_state_container(pod->state, each->name);
         if (each->restart_count <= (is_patched ? 1 : 0) || (is_patched && completion_is_previous(pod, each)))
             continue;
         if (each->state != CONTAINER_RUNNING)
@@ -78,8 +79,8 @@ char *slot_trouble(const struct slot *slot)
         return slot->health.between_crashes
                    ? describe_crash(slot, slot->health.between_crashes, slot->health.last_crash)
                    : xstrdup("");
-    CLEANUP_FREE char *image = redact_image(container->spec_image ? container->spec_image : "its image");
-    const char *detail = container->trouble ? container->trouble : "";
+    CLEANUP_FREE char *image = redact_image(container->spec_image ?: "its image");
+    const char *detail = container->trouble ?: "";
     if (kubelet_reason_is_pull(container->reason))
         return xasprintf("%s of container %s cannot be pulled (%s)%s%s", image, container->name,
                          container->reason, *detail ? ": " : "", detail);

@@ -13,7 +13,7 @@ static char *odd_held_pods(const struct plan *plan)
         if (!slot_is_ours(slot) || str_equal(slot->revision_name, plan->next.current_revision))
             continue;
         others += first != NULL;
-        first = first ? first : slot;
+        first = first ?: slot;
     }
     if (!first)
         return xstrdup("");
@@ -161,7 +161,7 @@ static char *describe_hold(struct plan *plan, const struct slot *slot, enum mess
                          slot->pod->name, advice);
     }
     bool awaits_hook =
-        plan_is_rolling_back(plan) && (IS_ONE_OF(plan->reason, NEOSET_RUNNING_HOOK, NEOSET_HOOK_FAILED));
+        plan_is_rolling_back(plan) && IS_ONE_OF(plan->reason, NEOSET_RUNNING_HOOK, NEOSET_HOOK_FAILED);
     return awaits_hook ? xasprintf("the rollback of %s waits for that hook.", slot->pod->name) : NULL;
 }
 
@@ -183,13 +183,11 @@ void explain_hold(struct plan *plan)
 
 void explain_missing_config(struct plan *plan)
 {
-    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++) {
-        if (!slot->missing_config)
-            continue;
-        CLEANUP_FREE char *text = xasprintf("%s does not start: %s.", slot->pod->name, slot->missing_config);
-        plan_report_too(plan, MESSAGE_WAITING, NULL, text);
+    const struct slot *slot = FIND(each, plan->slots, plan->slot_count, each->missing_config);
+    if (!slot)
         return;
-    }
+    CLEANUP_FREE char *text = xasprintf("%s does not start: %s.", slot->pod->name, slot->missing_config);
+    plan_report_too(plan, MESSAGE_WAITING, NULL, text);
 }
 
 /* Whether updateStrategy.order will hold this stopped NeoSet when its group is scaled up again. Members that

@@ -41,7 +41,7 @@ void explain_lost_nodes(struct plan *plan)
         if (!slot_lost_node(slot))
             continue;
         others += first != NULL;
-        first = first ? first : slot;
+        first = first ?: slot;
         is_blocked |= has_lasted(plan, slot->pod, slot->seen);
     }
     if (first) {
