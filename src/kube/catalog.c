@@ -52,9 +52,8 @@ void kube_catalog_free(struct kube_catalog *catalog)
         return;
     kube_call_cancel(catalog->client, &catalog->call);
     struct waiter *waiter = NULL, *next = NULL;
-    LL_FOREACH_SAFE (catalog->waiters, waiter, next) {
+    LL_FOREACH_SAFE (catalog->waiters, waiter, next)
         free(waiter);
-    }
     EACH (document, catalog->documents, ARRAY_SIZE(catalog->documents)) {
         free(document->etag);
         json_delete(document->versions);
@@ -79,7 +78,7 @@ static void add_version(cJSON *versions, const char *group, const cJSON *version
     CLEANUP_FREE char *api_version = xasprintf("%s%s%s", group, *group ? "/" : "", name);
     cJSON *copy = json_copy(version);
     json_set_str(copy, "group", group);
-    const cJSON *known = json_path(previous, api_version, "resources", NULL);
+    const cJSON *known = json_get(previous, api_version, "resources");
     /* While an aggregated API server does not respond, discovery marks its version as stale. The kinds that
      * were last known are kept, so that an outage does not look like their removal. */
     if (is_stale(version) && known)
@@ -90,10 +89,8 @@ static void add_version(cJSON *versions, const char *group, const cJSON *version
 static const struct kube_catalog_kind *find_preferred(const struct kube_catalog *catalog, const char *group,
                                                       const char *kind)
 {
-    for (size_t i = 0; i < catalog->kind_count; i++)
-        if (str_equal(catalog->kinds[i].info.kind, kind) && str_equal(catalog->kinds[i].info.group, group))
-            return &catalog->kinds[i];
-    return NULL;
+    return FIND(known, catalog->kinds, catalog->kind_count,
+                str_equal(known->info.kind, kind) && str_equal(known->info.group, group));
 }
 
 static void index_version(struct kube_catalog *catalog, const cJSON *version)
@@ -127,14 +124,12 @@ static bool take_document(struct kube_catalog *catalog, const struct kube_answer
     CLEANUP_JSON cJSON *previous = document->versions;
     document->versions = json_new_object();
     str_replace(&document->etag, answer->etag);
-    JSON_EACH (group, json_get(answer->body, "items")) {
-        const char *name = json_str(group, "metadata", "name");
+    JSON_EACH (group, json_get(answer->body, "items"))
         JSON_EACH (version, json_get(group, "versions"))
-            add_version(document->versions, name ? name : "", version, previous);
-    }
+            add_version(document->versions, json_str(group, "metadata", "name") ?: "", version, previous);
     catalog->kind_count = 0;
-    for (size_t i = 0; i < ARRAY_SIZE(catalog->documents); i++)
-        JSON_EACH (version, catalog->documents[i].versions)
+    EACH (known, catalog->documents, ARRAY_SIZE(catalog->documents))
+        JSON_EACH (version, known->versions)
             index_version(catalog, version);
     return true;
 }
@@ -222,10 +217,9 @@ void kube_catalog_forget(struct kube_catalog *catalog, const void *context)
 int kube_catalog_find(const struct kube_catalog *catalog, const char *api_version, const char *kind,
                       enum kube_resource *ret)
 {
-    for (size_t i = 0; i < catalog->kind_count; i++)
-        if (str_equal(catalog->kinds[i].info.kind, kind) &&
-            str_equal(catalog->kinds[i].api_version, api_version))
-            return kube_resource_intern(&catalog->kinds[i].info, ret);
+    EACH (known, catalog->kinds, catalog->kind_count)
+        if (str_equal(known->info.kind, kind) && str_equal(known->api_version, api_version))
+            return kube_resource_intern(&known->info, ret);
     return -ERROR_NOT_FOUND;
 }
 

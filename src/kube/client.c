@@ -230,7 +230,7 @@ static struct http_header *make_headers(const struct kube_call *call, size_t *re
     const struct kube_request *request = &call->request;
     const struct kube_config *config = call->client->config;
     const struct http_header wanted[] = {
-        {"Accept", request->accept ? request->accept : "application/json"},
+        {"Accept", request->accept ?: "application/json"},
         {"If-None-Match", request->if_none_match},
         {"User-Agent", USER_AGENT},
         {"Authorization", call->identity->authorization},
@@ -244,9 +244,9 @@ static struct http_header *make_headers(const struct kube_call *call, size_t *re
         group_count++;
     struct http_header *headers = xcalloc(ARRAY_SIZE(wanted) + group_count, sizeof(*headers));
     size_t count = 0;
-    for (size_t i = 0; i < ARRAY_SIZE(wanted); i++)
-        if (wanted[i].value)
-            headers[count++] = wanted[i];
+    EACH (header, wanted, ARRAY_SIZE(wanted))
+        if (header->value)
+            headers[count++] = *header;
     for (size_t i = 0; i < group_count; i++)
         headers[count++] = (struct http_header){"Impersonate-Group", config->impersonate_groups[i]};
     *ret_count = count;
@@ -419,10 +419,8 @@ void kube_client_free(struct kube_client *client)
 {
     if (!client)
         return;
-    for (struct kube_call *call = client->calls, *next; call; call = next) {
-        next = call->next;
-        call_free(call);
-    }
+    while (client->calls)
+        call_free(client->calls);
     kube_credential_free(client->credential);
     kube_config_free(client->config);
     free(client);

@@ -96,7 +96,7 @@ static int load_in_cluster(struct env *env, struct kube_config **ret, struct err
     if (result < 0)
         return error_wrap(err, result, "the cluster's certificate authority cannot be read");
     struct kube_config *config = xcalloc(1, sizeof(*config));
-    config->server.base_url = service_url(host, port ? port : "443");
+    config->server.base_url = service_url(host, port ?: "443");
     config->server.ca_pem = buf_take(&ca);
     config->ca_file = xstrdup(ACCOUNT "ca.crt");
     config->token_file = xstrdup(ACCOUNT "token");
@@ -106,57 +106,36 @@ static int load_in_cluster(struct env *env, struct kube_config **ret, struct err
     return 0;
 }
 
-/* Reads one file into merged. *ret_found tells whether it exists. */
-static int add_file(struct env *env, struct kubeconfig *merged, const char *path, bool *ret_found,
+/* Reads one file into merged. */
+static int add_file(struct env *env, struct kubeconfig *merged, const char *path, bool may_be_missing,
                     struct error **err)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(KUBECONFIG_MAX);
-    struct error *problem = NULL;
+    CLEANUP_ERROR struct error *problem = NULL;
     int result = env_read_file(env, path, &text, &problem);
-    *ret_found = result != -ERROR_NOT_FOUND;
-    if (result < 0) {
-        result = error_set(err, (enum error_code) - result, "the kubeconfig cannot be read: %s",
-                           error_text(problem));
-        error_free(problem);
-        return result;
-    }
-    return kubeconfig_add(merged, path, buf_text(&text), text.length, err);
-}
-
-/* Like add_file(), but a missing file is not an error. */
-static int add_file_if_there(struct env *env, struct kubeconfig *merged, const char *path, struct error **err)
-{
-    bool found;
-    struct error *problem = NULL;
-    int result = add_file(env, merged, path, &found, &problem);
-    if (!found) {
-        error_free(problem);
+    if (result == -ERROR_NOT_FOUND && may_be_missing)
         return 0;
-    }
-    if (result < 0 && err)
-        *err = STEAL(problem);
-    error_free(problem);
-    return result;
+    if (result < 0)
+        return error_set(err, (enum error_code) - result, "the kubeconfig cannot be read: %s",
+                         error_text(problem));
+    return kubeconfig_add(merged, path, buf_text(&text), text.length, err);
 }
 
 /* Adds each file of a colon-separated list. A file that is listed twice is read once. */
 static int add_list(struct env *env, struct kubeconfig *merged, const char *list, struct error **err)
 {
     CLEANUP_FREE char *copy = xstrdup(list);
-    const char *seen[KUBECONFIG_FILES_MAX];
+    const char *seen[KUBECONFIG_FILES_MAX] = {0};
     size_t count = 0;
     char *rest = copy;
     for (char *path = strsep(&rest, ":"); path; path = strsep(&rest, ":")) {
-        bool again = *path == '\0';
-        for (size_t i = 0; i < count; i++)
-            again = again || strcmp(seen[i], path) == 0;
-        if (again)
+        if (!*path || ANY(earlier, seen, count, str_equal(*earlier, path)))
             continue;
         if (count == KUBECONFIG_FILES_MAX)
             return error_set(err, ERROR_TOO_LARGE, "KUBECONFIG lists more than %d files",
                              KUBECONFIG_FILES_MAX);
         seen[count++] = path;
-        int result = add_file_if_there(env, merged, path, err);
+        int result = add_file(env, merged, path, true, err);
         if (result < 0)
             return result;
     }
@@ -184,14 +163,13 @@ static int load(struct env *env, const struct kube_config_options *options, stru
     const char *list = env_variable(env, "KUBECONFIG");
     const char *home = env_variable(env, "HOME");
     CLEANUP_FREE char *home_file = home ? xasprintf("%s/.kube/config", home) : NULL;
-    bool found;
     int result = 0;
     if (options->kubeconfig)
-        result = add_file(env, merged, options->kubeconfig, &found, err);
+        result = add_file(env, merged, options->kubeconfig, false, err);
     else if (list)
         result = add_list(env, merged, list, err);
     else if (home_file)
-        result = add_file_if_there(env, merged, home_file, err);
+        result = add_file(env, merged, home_file, true, err);
     if (result < 0)
         return result;
     if (!kubeconfig_is_empty(merged))

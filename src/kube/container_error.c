@@ -3,7 +3,7 @@
 
 #include "base/alloc.h"
 
-static const char *find(const char *const *known, const char *reason)
+const char *kube_find_reason(const char *const *known, const char *reason)
 {
     while (*known && !str_equal(*known, reason))
         known++;
@@ -15,7 +15,7 @@ const char *kube_pull_error(const char *reason)
     static const char *const known[] = {
         "ErrImagePull",      "ImagePullBackOff",    "ErrImageNeverPull",         "InvalidImageName",
         "ImageInspectError", "RegistryUnavailable", "SignatureValidationFailed", NULL};
-    return find(known, reason);
+    return kube_find_reason(known, reason);
 }
 
 const char *kube_container_error(const char *reason)
@@ -24,6 +24,5 @@ const char *kube_container_error(const char *reason)
         "CrashLoopBackOff",  "CreateContainerConfigError", "CreateContainerError",
         "RunContainerError", "PostStartHookError",         "PreStartHookError",
         "StartError",        "ContainerCannotRun",         NULL};
-    const char *pull_error = kube_pull_error(reason);
-    return pull_error ? pull_error : find(known, reason);
+    return kube_pull_error(reason) ?: kube_find_reason(known, reason);
 }

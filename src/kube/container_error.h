@@ -8,3 +8,5 @@
 const char *kube_pull_error(const char *reason);
 /* A pull error, a crash or a bad configuration. Starting is not an error. */
 const char *kube_container_error(const char *reason);
+/* The list's own copy of the reason, or NULL. The list ends with NULL. */
+const char *kube_find_reason(const char *const *known, const char *reason);

@@ -10,30 +10,30 @@
 /* Has `startedAt`. */
 static inline const cJSON *kube_container_running(const cJSON *status)
 {
-    return json_path(status, "state", "running", NULL);
+    return json_get(status, "state", "running");
 }
 
 /* Has `reason` and `message`. */
 static inline const cJSON *kube_container_waiting(const cJSON *status)
 {
-    return json_path(status, "state", "waiting", NULL);
+    return json_get(status, "state", "waiting");
 }
 
 static inline const char *kube_container_waiting_reason(const cJSON *status)
 {
-    return json_path_str(status, "state", "waiting", "reason", NULL);
+    return json_str(status, "state", "waiting", "reason");
 }
 
 /* Has `exitCode`, `reason` and `finishedAt`, like the next two. */
 static inline const cJSON *kube_container_terminated(const cJSON *status)
 {
-    return json_path(status, "state", "terminated", NULL);
+    return json_get(status, "state", "terminated");
 }
 
 /* How the container's previous run ended. */
 static inline const cJSON *kube_container_previous_exit(const cJSON *status)
 {
-    return json_path(status, "lastState", "terminated", NULL);
+    return json_get(status, "lastState", "terminated");
 }
 
 /* How the container last ended. A crashed container shows as terminated only for a moment: once it waits or

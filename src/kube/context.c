@@ -121,10 +121,7 @@ static int read_bool(const struct reading *reading, const cJSON *object, const c
 static bool is_proxy_url(const char *url)
 {
     static const char *const schemes[] = {"http://", "https://", "socks5://", "socks5h://"};
-    for (size_t i = 0; i < ARRAY_SIZE(schemes); i++)
-        if (str_starts_with(url, schemes[i]))
-            return has_host(url);
-    return false;
+    return ANY(scheme, schemes, ARRAY_SIZE(schemes), str_starts_with(url, *scheme)) && has_host(url);
 }
 
 static int read_cluster(const struct reading *reading, struct kube_config *config)
@@ -198,10 +195,8 @@ static int read_plugin_environment(const struct reading *reading, const cJSON *e
                          "%s: exec.env must be a list of names and values, both strings", reading->where);
     *ret = xcalloc((size_t)count + 1, sizeof(char *));
     size_t i = 0;
-    JSON_EACH (element, list) {
-        const char *value = json_str(element, "value");
-        (*ret)[i++] = xasprintf("%s=%s", json_str(element, "name"), value ? value : "");
-    }
+    JSON_EACH (element, list)
+        (*ret)[i++] = xasprintf("%s=%s", json_str(element, "name"), json_str(element, "value") ?: "");
     return 0;
 }
 
@@ -239,11 +234,11 @@ static int check_plugin_terms(const struct reading *reading, const cJSON *exec,
         result = kubeconfig_text(exec, "interactiveMode", reading->where, &interactive, reading->err);
     if (result < 0)
         return result;
-    bool is_v1 = version && strcmp(version, PLUGIN_API "v1") == 0;
-    if (!is_v1 && !(version && strcmp(version, PLUGIN_API "v1beta1") == 0))
+    bool is_v1 = str_equal(version, PLUGIN_API "v1");
+    if (!is_v1 && !str_equal(version, PLUGIN_API "v1beta1"))
         return error_set(reading->err, ERROR_UNSUPPORTED,
                          "%s: exec.apiVersion is '%.60s'; " PLUGIN_API "v1 and v1beta1 are supported",
-                         reading->where, version ? version : "");
+                         reading->where, version ?: "");
     if (is_v1 && !interactive)
         return error_set(reading->err, ERROR_INVALID,
                          "%s: exec.interactiveMode must be set (Never, IfAvailable or Always)",
@@ -301,7 +296,7 @@ static int refuse_unsupported(const struct reading *reading)
         return error_set(reading->err, ERROR_UNSUPPORTED,
                          "%s uses auth-provider '%.60s', which is not supported: use an exec plug-in, a "
                          "token or a client certificate",
-                         reading->where, json_str(provider, "name") ? json_str(provider, "name") : "");
+                         reading->where, json_str(provider, "name") ?: "");
     const cJSON *extra = json_get(reading->entry.value, "as-user-extra");
     if (cJSON_GetArraySize(extra) > 0)
         return error_set(reading->err, ERROR_UNSUPPORTED,
@@ -421,7 +416,7 @@ static int read_user(const struct reading *reading, struct kube_config *config)
 static int choose_context(const struct kubeconfig *merged, const char *wanted, struct kubeconfig_entry *ret,
                           struct error **err)
 {
-    const char *name = wanted ? wanted : kubeconfig_current_context(merged);
+    const char *name = wanted ?: kubeconfig_current_context(merged);
     CLEANUP_FREE char *files = kubeconfig_files_text(merged);
     CLEANUP_FREE char *names = kubeconfig_names_text(merged, KUBECONFIG_CONTEXT);
     if (!name && kubeconfig_find(merged, KUBECONFIG_CONTEXT, "", ret))
@@ -503,7 +498,7 @@ int kubeconfig_resolve(const struct kubeconfig *merged, struct env *env,
     if (result < 0)
         return result;
     config->context_name = xstrdup(context.name);
-    config->namespace = xstrdup(namespace ? namespace : "default");
+    config->namespace = xstrdup(namespace ?: "default");
     config->context_lacks_namespace = !namespace;
     *ret = STEAL(config);
     return 0;

@@ -238,19 +238,18 @@ static void serve(void *context)
     DL_DELETE(credential->waits, wait);
     serve_soon(credential);
     struct kube_identity *identity = is_valid(credential) ? reference(credential->current) : NULL;
-    CLEANUP_FREE char *problem =
-        identity ? NULL : xstrdup(credential->problem ? credential->problem : "there is no credential");
+    CLEANUP_FREE char *problem = identity ? NULL : xstrdup(credential->problem ?: "there is no credential");
     wait->ready(wait->context, identity, problem);
 }
 
 static char *plugin_problem(const struct kube_exec_plugin *plugin, const struct child_result *result)
 {
     char line[STDERR_SHOWN];
-    kube_first_line(result->errors ? result->errors : "", line, sizeof(line));
+    kube_first_line(result->errors ?: "", line, sizeof(line));
     if (result->exit_code < 0)
         return xasprintf("the credential plug-in '%s' failed: %s%s%s%s%s", plugin->argv[0],
-                         result->problem ? result->problem : "it could not be run", *line ? ": " : "", line,
-                         plugin->install_hint ? "; " : "", plugin->install_hint ? plugin->install_hint : "");
+                         result->problem ?: "it could not be run", *line ? ": " : "", line,
+                         plugin->install_hint ? "; " : "", plugin->install_hint ?: "");
     return xasprintf("the credential plug-in '%s' failed with exit code %d%s%s", plugin->argv[0],
                      result->exit_code, *line ? ": " : "", line);
 }

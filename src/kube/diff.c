@@ -13,8 +13,7 @@ struct walk {
 
 static const char *name_of(const cJSON *item)
 {
-    const char *name = json_str(item, "name");
-    return name ? name : kube_object_name(item);
+    return json_str(item, "name") ?: kube_object_name(item);
 }
 
 static const cJSON *find_item(const cJSON *list, const char *name)
@@ -31,7 +30,10 @@ static bool is_named_list(const cJSON *list)
 {
     if (!is_absent_or(list, cJSON_Array))
         return false;
-    return !JSON_ANY(item, list, !name_of(item) || find_item(list, name_of(item)) != item);
+    JSON_EACH (item, list)
+        if (!name_of(item) || find_item(list, name_of(item)) != item)
+            return false;
+    return true;
 }
 
 /* A user may mistype a name and its value as one name, "PASSWORD=secret". Paths are shown, so whatever
@@ -50,9 +52,9 @@ static bool compare_child(const struct walk *walk, const struct kube_difference 
 {
     before = cJSON_IsNull(before) ? NULL : before;
     after = cJSON_IsNull(after) ? NULL : after;
-    if (before && after ? json_equal(before, after) : before == after)
+    if (json_equal(before, after))
         return false;
-    CLEANUP_FREE char *name = name_without_value(key ? key : name_of(after ? after : before));
+    CLEANUP_FREE char *name = name_without_value(key ?: name_of(after ?: before));
     bool is_plain = key && !strpbrk(key, "./[]");
     CLEANUP_FREE char *path = xasprintf(is_plain ? "%s.%s" : "%s[%s]", parent->path, name);
     CLEANUP_FREE char *pattern =
@@ -118,10 +120,14 @@ void kube_diff_templates(const cJSON *before, const cJSON *after, kube_differenc
 static bool is_key_of(const char *key, const cJSON *item)
 {
     CLEANUP_JSON cJSON *members = NULL;
-    if (!key || !str_starts_with(key, "k:") || json_parse(key + 2, strlen(key + 2), &members, NULL) < 0)
+    if (!str_starts_with(key, "k:") || json_parse(key + 2, strlen(key + 2), &members, NULL) < 0)
         return false;
-    return !JSON_ANY(member, members,
-                     json_get(item, member->string) && !json_equal(json_get(item, member->string), member));
+    JSON_EACH (member, members) {
+        const cJSON *value = json_get(item, member->string);
+        if (value && !json_equal(value, member))
+            return false;
+    }
+    return true;
 }
 
 /* The field's node in a fieldsV1 set, or that of the atomic list around it, or NULL. A map without children
@@ -136,7 +142,7 @@ static const cJSON *find_in_set(const cJSON *set, const struct kube_difference *
         CLEANUP_FREE char *key = xasprintf("f:%s", field->key);
         return json_get(parent, key);
     }
-    return JSON_FIND(node, parent, is_key_of(node->string, field->after ? field->after : field->before));
+    return JSON_FIND(node, parent, is_key_of(node->string, field->after ?: field->before));
 }
 
 const cJSON *kube_difference_owner(const struct kube_difference *difference, const cJSON *entries)

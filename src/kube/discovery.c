@@ -61,11 +61,8 @@ static enum kube_served read_served(const struct kube_answer *answer, enum kube_
 
 static void on_discovered(void *context, const struct kube_answer *answer)
 {
-    struct kube_discovery *discovery = context;
+    CLEANUP_FREE struct kube_discovery *discovery = context;
     enum kube_resource resource = discovery->resource;
-    kube_discover_done *done = discovery->discovered;
-    void *done_context = discovery->context;
-    free(discovery);
     CLEANUP_FREE char *version = kube_resource_api_version(resource);
     CLEANUP_FREE char *sentence = NULL;
     enum kube_served served = read_served(answer, resource);
@@ -80,7 +77,7 @@ static void on_discovered(void *context, const struct kube_answer *answer)
         sentence =
             xasprintf("the API server does not serve %s (%s)", kube_resource_info(resource)->plural, version);
     }
-    done(done_context, served, sentence);
+    discovery->discovered(discovery->context, served, sentence);
 }
 
 void kube_discover(struct kube_client *client, enum kube_resource resource, int64_t timeout_us,
@@ -89,8 +86,6 @@ void kube_discover(struct kube_client *client, enum kube_resource resource, int6
     PRE(client && done);
     CLEANUP_FREE char *path = kube_resource_root(resource);
     struct kube_discovery *discovery = xcalloc(1, sizeof(*discovery));
-    discovery->resource = resource;
-    discovery->discovered = done;
-    discovery->context = context;
+    *discovery = (struct kube_discovery){.resource = resource, .discovered = done, .context = context};
     (void)kube_get(client, path, timeout_us, on_discovered, discovery);
 }

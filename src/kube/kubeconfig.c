@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <uthash.h>
+#include <utlist.h>
 
 enum { NAMES_SHOWN_MAX = 20 };
 
@@ -42,20 +43,18 @@ struct kubeconfig *kubeconfig_make(void)
     return xcalloc(1, sizeof(struct kubeconfig));
 }
 
+static void entry_free(struct entry *entry)
+{
+    free(entry->name);
+    free(entry);
+}
+
 void kubeconfig_free(struct kubeconfig *merged)
 {
     if (!merged)
         return;
-    for (size_t i = 0; i < KUBECONFIG_SECTION_COUNT; i++) {
-        struct entry *entry = merged->entries[i];
-        HASH_CLEAR(hh, merged->entries[i]); /* frees only the table; the entries stay linked */
-        while (entry) {
-            struct entry *next = entry->hh.next;
-            free(entry->name);
-            free(entry);
-            entry = next;
-        }
-    }
+    for (size_t i = 0; i < KUBECONFIG_SECTION_COUNT; i++)
+        FREE_TABLE(merged->entries[i], entry_free);
     while (merged->sources) {
         struct source *source = merged->sources;
         merged->sources = source->next;
@@ -128,7 +127,7 @@ static int check_head(const cJSON *tree, const char *path, struct error **err)
         return result;
     if ((kind && strcmp(kind, "Config") != 0) || (version && strcmp(version, "v1") != 0))
         return error_set(err, ERROR_INVALID, "%s is not a kubeconfig: it has kind %s, apiVersion %s", path,
-                         kind ? kind : "(none)", version ? version : "(none)");
+                         kind ?: "(none)", version ?: "(none)");
     return 0;
 }
 
@@ -195,10 +194,7 @@ int kubeconfig_add(struct kubeconfig *merged, const char *path, const char *text
     source->path = xstrdup(path);
     source->folder = folder_of(path);
     source->tree = STEAL(tree);
-    struct source **end = &merged->sources;
-    while (*end)
-        end = &(*end)->next;
-    *end = source;
+    LL_APPEND(merged->sources, source);
     const char *current = NULL;
     result = kubeconfig_text(source->tree, "current-context", path, &current, err);
     if (result == 0 && current && !merged->current_context)

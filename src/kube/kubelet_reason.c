@@ -1,61 +1,50 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/kubelet_reason.h"
 
+#include "base/lists.h"
 #include "kube/container_error.h"
 
 enum { NAME_MAX_BYTES = 253 };
 
-enum reason_class { REASON_OTHER, REASON_DISRUPTION };
+static const char *const disruptions[] = {"Evicted",
+                                          "EvictionByEvictionAPI",
+                                          "PreemptionByScheduler",
+                                          "Preempting",
+                                          "DeletionByTaintManager",
+                                          "DeletionByDeviceTaintManager",
+                                          "DeletionByPodGC",
+                                          "TerminationByKubelet",
+                                          "Terminated",
+                                          "NodeShutdown",
+                                          "NodeLost",
+                                          NULL};
 
-static const struct known_reason {
-    const char *text;
-    enum reason_class class;
-} reasons[] = {
-    {"Evicted", REASON_DISRUPTION},
-    {"EvictionByEvictionAPI", REASON_DISRUPTION},
-    {"PreemptionByScheduler", REASON_DISRUPTION},
-    {"Preempting", REASON_DISRUPTION},
-    {"DeletionByTaintManager", REASON_DISRUPTION},
-    {"DeletionByDeviceTaintManager", REASON_DISRUPTION},
-    {"DeletionByPodGC", REASON_DISRUPTION},
-    {"TerminationByKubelet", REASON_DISRUPTION},
-    {"Terminated", REASON_DISRUPTION},
-    {"NodeShutdown", REASON_DISRUPTION},
-    {"NodeLost", REASON_DISRUPTION},
-    {"ContainerCreating", REASON_OTHER},
-    {"PodInitializing", REASON_OTHER},
-    {"Unschedulable", REASON_OTHER},
-    {"Completed", REASON_OTHER},
-    {"Error", REASON_OTHER},
-    {"OOMKilled", REASON_OTHER},
-    {"ContainerStatusUnknown", REASON_OTHER},
-    {"PreCreateHookError", REASON_OTHER},
-    {"DeadlineExceeded", REASON_OTHER},
-    {"NodeAffinity", REASON_OTHER},
-    {"NodeName", REASON_OTHER},
-    {"NodePorts", REASON_OTHER},
-    {"OutOfcpu", REASON_OTHER},
-    {"OutOfmemory", REASON_OTHER},
-    {"OutOfpods", REASON_OTHER},
-    {"OutOfephemeral-storage", REASON_OTHER},
-    {"UnexpectedAdmissionError", REASON_OTHER},
-    {"TopologyAffinityError", REASON_OTHER},
-    {"SMTAlignmentError", REASON_OTHER},
-    {"SysctlForbidden", REASON_OTHER},
-    {"AppArmor", REASON_OTHER},
-    {"PodOSNotSupported", REASON_OTHER},
-    {"InvalidNodeInfo", REASON_OTHER},
-    {"VolumeAttachmentLimitExceeded", REASON_OTHER},
-};
-
-static const struct known_reason *find(const char *reason)
-{
-    static const struct known_reason unknown = {"Unknown", REASON_OTHER};
-    for (size_t i = 0; reason && i < ARRAY_SIZE(reasons); i++)
-        if (str_equal(reasons[i].text, reason))
-            return &reasons[i];
-    return &unknown;
-}
+/* The known reasons that are neither disruptions nor in container_error.c. */
+static const char *const others[] = {"ContainerCreating",
+                                     "PodInitializing",
+                                     "Unschedulable",
+                                     "Completed",
+                                     "Error",
+                                     "OOMKilled",
+                                     "ContainerStatusUnknown",
+                                     "PreCreateHookError",
+                                     "DeadlineExceeded",
+                                     "NodeAffinity",
+                                     "NodeName",
+                                     "NodePorts",
+                                     "OutOfcpu",
+                                     "OutOfmemory",
+                                     "OutOfpods",
+                                     "OutOfephemeral-storage",
+                                     "UnexpectedAdmissionError",
+                                     "TopologyAffinityError",
+                                     "SMTAlignmentError",
+                                     "SysctlForbidden",
+                                     "AppArmor",
+                                     "PodOSNotSupported",
+                                     "InvalidNodeInfo",
+                                     "VolumeAttachmentLimitExceeded",
+                                     NULL};
 
 bool kubelet_reason_is_pull(const char *reason)
 {
@@ -69,15 +58,14 @@ bool kubelet_reason_is_error(const char *reason)
 
 bool kubelet_reason_is_disruption(const char *reason)
 {
-    return find(reason)->class == REASON_DISRUPTION;
+    return reason && str_is_listed(reason, disruptions);
 }
 
 const char *kubelet_reason_known(const char *reason)
 {
     if (!reason || !*reason)
         return NULL;
-    const char *error = kube_container_error(reason);
-    return error ? error : find(reason)->text;
+    return kube_container_error(reason) ?: kube_find_reason(disruptions, reason) ?: kube_find_reason(others, reason) ?: "Unknown";
 }
 
 /* A * in pattern stands for the name of an object or of a key. */
@@ -158,9 +146,8 @@ char *kubelet_reason_kept_message(const char *reason, const char *message)
         return xstrdup_or_null(kubelet_reason_pull_phrase(message));
     if (str_equal(reason, "CrashLoopBackOff") && str_starts_with(message, backoff))
         return xstrndup(message, strlen(backoff) + strspn(message + strlen(backoff), "0123456789ms"));
-    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
-        if (matches(patterns[i], message))
-            return xstrdup(message);
+    if (ANY(pattern, patterns, ARRAY_SIZE(patterns), matches(*pattern, message)))
+        return xstrdup(message);
     for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
         if (strstr(message, phrases[i]))
             return xstrdup(phrases[i]);

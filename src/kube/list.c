@@ -91,19 +91,21 @@ static void ask(struct kube_list *list, const char *next)
     list->call = kube_call_start(list->client, &request, answered, list);
 }
 
-static struct kube_list *list_make(struct kube_client *client, enum kube_resource resource,
-                                   const char *namespace, const char *selector, int64_t timeout_us,
-                                   kube_list_done *done, void *context)
+static struct kube_list *start(struct kube_client *client, enum kube_resource resource, const char *accept,
+                               const char *namespace, const char *selector, int64_t timeout_us,
+                               kube_list_done *done, void *context)
 {
     struct kube_list *list = xcalloc(1, sizeof(*list));
     *list = (struct kube_list){.client = client,
                                .resource = resource,
                                .namespace = xstrdup_or_null(namespace),
                                .selector = xstrdup_or_null(selector),
+                               .accept = accept,
                                .timeout_us = timeout_us,
                                .items = json_new_array(),
                                .done = done,
                                .context = context};
+    ask(list, NULL);
     return list;
 }
 
@@ -111,19 +113,14 @@ struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource
                                   const char *namespace, const char *selector, int64_t timeout_us,
                                   kube_list_done *done, void *context)
 {
-    struct kube_list *list = list_make(client, resource, namespace, selector, timeout_us, done, context);
-    ask(list, NULL);
-    return list;
+    return start(client, resource, NULL, namespace, selector, timeout_us, done, context);
 }
 
 struct kube_list *kube_list_metadata_start(struct kube_client *client, enum kube_resource resource,
                                            const char *namespace, const char *selector, int64_t timeout_us,
                                            kube_list_done *done, void *context)
 {
-    struct kube_list *list = list_make(client, resource, namespace, selector, timeout_us, done, context);
-    list->accept = KUBE_ACCEPT_METADATA_LIST;
-    ask(list, NULL);
-    return list;
+    return start(client, resource, KUBE_ACCEPT_METADATA_LIST, namespace, selector, timeout_us, done, context);
 }
 
 void kube_list_cancel(struct kube_list **list)

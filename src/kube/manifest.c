@@ -19,6 +19,11 @@ cJSON *kube_manifest(enum kube_resource resource, const char *namespace, const c
     return object;
 }
 
+void kube_set_annotation(cJSON *object, const char *key, const char *text)
+{
+    json_set_str(json_ensure_object(json_get(object, "metadata"), "annotations"), key, text);
+}
+
 cJSON *kube_owner_reference(enum kube_resource resource, const char *name, const char *uid,
                             bool is_controller)
 {

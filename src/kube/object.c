@@ -31,7 +31,7 @@ static const char *text_or_null(const char *text)
 
 static const char *metadata_text(const cJSON *object, const char *key)
 {
-    return text_or_null(json_path_str(object, "metadata", key, NULL));
+    return text_or_null(json_str(object, "metadata", key));
 }
 
 const char *kube_object_name(const cJSON *object)
@@ -56,12 +56,12 @@ const char *kube_object_version(const cJSON *object)
 
 const char *kube_object_label(const cJSON *object, const char *key)
 {
-    return text_or_null(json_path_str(object, "metadata", "labels", key, NULL));
+    return text_or_null(json_str(object, "metadata", "labels", key));
 }
 
 const char *kube_object_annotation(const cJSON *object, const char *key)
 {
-    return text_or_null(json_path_str(object, "metadata", "annotations", key, NULL));
+    return text_or_null(json_str(object, "metadata", "annotations", key));
 }
 
 int64_t kube_object_generation(const cJSON *object)
@@ -132,9 +132,9 @@ int kube_version_compare(const char *a, const char *b)
     b += strspn(b, "0");
     size_t a_length = strlen(a), b_length = strlen(b);
     if (a_length != b_length)
-        return a_length < b_length ? -1 : 1;
+        return COMPARE(a_length, b_length);
     int order = strcmp(a, b);
-    return (order > 0) - (order < 0);
+    return COMPARE(order, 0);
 }
 
 char *kube_object_ref_text(enum kube_resource resource, const char *namespace, const char *name)

@@ -3,6 +3,7 @@
 
 #include "kube/discovery.h"
 #include "kube/object.h"
+#include "kube/response.h"
 
 struct kube_owners {
     struct kube_client *client;
@@ -26,19 +27,13 @@ static void owners_free(struct kube_owners *owners)
 
 static void ask_next(struct kube_owners *owners);
 
-/* Whether the 404 comes from the API server and is about this object, not about its resource. */
-static bool says_absent(const struct kube_answer *answer)
-{
-    const char *name = json_str(answer->body, "details", "name");
-    return !answer->stranger && answer->http == 404 && name && *name;
-}
-
 static void found(void *context, const struct kube_answer *answer)
 {
     struct kube_owners *owners = context;
     owners->call = NULL;
     const char *uid = json_str(owners->owner, "uid");
-    if (says_absent(answer) || (answer->outcome == KUBE_OK && !str_equal(kube_object_uid(answer->body), uid)))
+    if (kube_answer_is_absent(answer) ||
+        (answer->outcome == KUBE_OK && !str_equal(kube_object_uid(answer->body), uid)))
         json_append_str(owners->gone, uid);
     ask_next(owners);
 }

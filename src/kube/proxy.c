@@ -18,7 +18,7 @@ static struct endpoint split_endpoint(char *text)
 {
     struct endpoint endpoint = {.host = text};
     char *bracket = *text == '[' ? strchr(text, ']') : NULL;
-    char *colon = strchr(bracket ? bracket : text, ':');
+    char *colon = strchr(bracket ?: text, ':');
     if (colon && !strchr(colon + 1, ':')) {
         *colon = '\0';
         endpoint.port = colon + 1;
@@ -77,8 +77,7 @@ static bool is_listed(const struct endpoint *server, const char *list)
 
 static const char *either_variable(struct env *env, const char *upper, const char *lower)
 {
-    const char *value = env_variable(env, upper);
-    return value ? value : env_variable(env, lower);
+    return env_variable(env, upper) ?: env_variable(env, lower);
 }
 
 char *kube_proxy_from_environment(struct env *env, const char *server_url)

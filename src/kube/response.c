@@ -79,38 +79,17 @@ void kube_first_line(const char *text, char *line, size_t size)
  * 'Pod "x" is invalid: spec.containers[0].env[0].value: Invalid value: "hunter2"'. */
 static bool message_is_safe(const char *reason)
 {
-    static const char *const safe[] = {
-        "NotFound",
-        "AlreadyExists",
-        "Conflict",
-        "Forbidden",
-        "Unauthorized",
-        "Expired",
-        "Gone",
-        "TooManyRequests",
-        "Timeout",
-        "ServerTimeout",
-        "ServiceUnavailable",
-        "InternalError",
-        "MethodNotAllowed",
-        "NotAcceptable",
-        "UnsupportedMediaType",
-        "RequestEntityTooLarge",
-    };
-    for (size_t i = 0; i < ARRAY_SIZE(safe); i++)
-        if (strcmp(reason, safe[i]) == 0)
-            return true;
-    return false;
+    return IS_ONE_OF(reason, "NotFound", "AlreadyExists", "Conflict", "Forbidden", "Unauthorized", "Expired",
+                     "Gone", "TooManyRequests", "Timeout", "ServerTimeout", "ServiceUnavailable",
+                     "InternalError", "MethodNotAllowed", "NotAcceptable", "UnsupportedMediaType",
+                     "RequestEntityTooLarge");
 }
 
 /* An admission webhook can put any text in a reason. Returns "" unless the API defines it. */
 static const char *known_reason(const char *reason)
 {
-    static const char *const others[] = {"BadRequest", "Invalid", "StorageReadError"};
-    for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-        if (str_equal(reason, others[i]))
-            return reason;
-    return reason && message_is_safe(reason) ? reason : "";
+    return IS_ONE_OF(reason, "BadRequest", "Invalid", "StorageReadError") || message_is_safe(reason) ? reason
+                                                                                                     : "";
 }
 
 static void add_causes(const struct kube_answer *answer, struct buf *summary)
@@ -257,10 +236,9 @@ static void take_causes(const cJSON *status, struct kube_answer *answer)
     JSON_EACH (cause, json_get(status, "details", "causes")) {
         if (answer->cause_count == KUBE_CAUSES_MAX)
             break;
-        const char *reason = json_str(cause, "reason");
-        const char *field = json_str(cause, "field");
-        answer->causes[answer->cause_count++] = (struct kube_cause){.reason = xstrdup(reason ? reason : ""),
-                                                                    .field = xstrdup(field ? field : "")};
+        answer->causes[answer->cause_count++] =
+            (struct kube_cause){.reason = xstrdup(json_str(cause, "reason") ?: ""),
+                                .field = xstrdup(json_str(cause, "field") ?: "")};
     }
 }
 
@@ -272,10 +250,8 @@ static bool is_status(const cJSON *tree)
 /* Reads the reason, message, causes and retryAfterSeconds of a Status. */
 static void take_status(const cJSON *status, struct kube_answer *answer)
 {
-    const char *reason = json_str(status, "reason");
-    const char *message = json_str(status, "message");
-    answer->reason = known_reason(reason);
-    answer->message = message ? message : "";
+    answer->reason = known_reason(json_str(status, "reason"));
+    answer->message = json_str(status, "message") ?: "";
     take_causes(status, answer);
     int64_t seconds = json_int64_or(json_get(status, "details"), "retryAfterSeconds", 0);
     if (answer->retry_after_us < 0 && seconds > 0)
@@ -383,7 +359,7 @@ static void decode_success(const struct http_answer *http, enum kube_decode_mode
         return;
     answer->code = http->code == ERROR_NONE ? ERROR_CORRUPT : http->code;
     if (!ret->text)
-        take_text(ret, xstrdup(http->problem ? http->problem : "the response was truncated"));
+        take_text(ret, xstrdup(http->problem ?: "the response was truncated"));
     if (mode == KUBE_DECODE_READ)
         answer->outcome = KUBE_NO_ANSWER;
 }
@@ -413,7 +389,7 @@ void kube_decode(const struct http_answer *http, enum kube_decode_mode mode, str
     PRE(http && ret);
     if (http->outcome != HTTP_ANSWERED) {
         enum kube_outcome outcome = http->outcome == HTTP_NOT_SENT ? KUBE_NOT_SENT : KUBE_NO_ANSWER;
-        kube_decode_none(outcome, http->code, http->problem ? http->problem : "no response", ret);
+        kube_decode_none(outcome, http->code, http->problem ?: "no response", ret);
         return;
     }
     start(ret);
@@ -467,13 +443,10 @@ bool kube_answer_has_cause_field(const struct kube_answer *answer, const char *f
 
 bool kube_answer_is_unreadable(const struct kube_answer *answer)
 {
-    static const char *const words[] = {"failed to ", "resourceVersion should not be set "};
     if (answer->http != 500 || !is_status(answer->body) || *answer->reason)
         return false;
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-        if (str_starts_with(answer->message, words[i]))
-            return true;
-    return false;
+    return str_starts_with(answer->message, "failed to ") ||
+           str_starts_with(answer->message, "resourceVersion should not be set ");
 }
 
 /* A 404 that names no object means that the server does not serve the resource. */
@@ -481,6 +454,11 @@ static bool is_missing_collection(const struct kube_answer *answer)
 {
     const char *name = json_str(answer->body, "details", "name");
     return answer->http == 404 && !(name && *name);
+}
+
+bool kube_answer_is_absent(const struct kube_answer *answer)
+{
+    return answer->http == 404 && !answer->stranger && !is_missing_collection(answer);
 }
 
 /* The remedy for a common error, or "". The transport's messages already have one for network and certificate

@@ -38,6 +38,8 @@ bool kube_is_webhook_failure(const struct kube_answer *answer);
 /* In the API server's message, the words of the webhook or policy itself, or NULL. They may quote the object,
  * so they must not be stored. */
 const char *kube_denial_message(const char *text);
+/* A 404 that comes from the API server and is about the object, not about its resource. */
+bool kube_answer_is_absent(const struct kube_answer *answer);
 /* RBAC refused the request, and not admission or a quota. */
 bool kube_lacks_permission(const struct kube_answer *answer);
 /* An error message if these first bytes of a body look like a web page, else NULL. */

@@ -100,6 +100,13 @@ void watch_want_list(struct kube_watch *watch)
     str_replace(&watch->continue_token, NULL);
 }
 
+void watch_start_over(struct kube_watch *watch)
+{
+    watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
+    watch_want_list(watch);
+    watch_try_later(watch, -1);
+}
+
 static const char *plural(const struct kube_watch *watch)
 {
     return kube_resource_info(watch->resource)->plural;
@@ -158,7 +165,7 @@ void watch_give_up_object(struct kube_watch *watch, const char *verb, const char
                           size_t length, bool is_too_large)
 {
     CLEANUP_FREE char *name = kube_object_guess_name(bytes, length);
-    const char *shown = name ? name : "name unknown";
+    const char *shown = name ?: "name unknown";
     CLEANUP_FREE char *sentence =
         is_too_large
             ? xasprintf("%s (%s; make it smaller or delete it: the watch of %s is stalled until then)",
@@ -215,7 +222,7 @@ struct kube_watch *kube_watch_start(struct kube_client *client, const struct kub
     watch->namespace = spec->namespace && *spec->namespace ? xstrdup(spec->namespace) : NULL;
     watch->label_selector = xstrdup_or_null(spec->label_selector);
     watch->field_selector = xstrdup_or_null(spec->field_selector);
-    watch->page_limit = spec->page_limit ? spec->page_limit : PAGE_LIMIT;
+    watch->page_limit = spec->page_limit ?: PAGE_LIMIT;
     watch->keeps_managed_fields = spec->keeps_managed_fields;
     watch->metadata_only = spec->metadata_only;
     watch->callbacks = *callbacks;

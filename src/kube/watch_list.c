@@ -61,7 +61,7 @@ static const char *no_list(const struct kube_watch *watch, const char *bytes, si
     const struct buf *kept = &watch->page.envelope;
     const char *stranger = kept->length > 0 || !bytes ? kube_stranger_of_body(buf_text(kept), kept->length)
                                                       : kube_stranger_of_body(bytes, length);
-    return stranger ? stranger : "the response is not a List";
+    return stranger ?: "the response is not a List";
 }
 
 static bool on_page_data(void *context, const char *bytes, size_t length)
@@ -124,9 +124,7 @@ static void next_page(struct kube_watch *watch)
     if (read_envelope(watch, &version, &more) < 0 || ++watch->pages > PAGES_MAX) {
         watch_give_up(watch, "list",
                       watch->pages > PAGES_MAX ? "the list has too many pages" : no_list(watch, NULL, 0));
-        watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
-        watch_want_list(watch);
-        watch_try_later(watch, -1);
+        watch_start_over(watch);
         return;
     }
     /* All pages are a snapshot at the first page's resourceVersion. */
@@ -158,15 +156,12 @@ static void on_page_done(void *context, const struct kube_answer *answer)
     struct kube_watch *watch = context;
     watch_enter(watch);
     watch->call = NULL;
-    if (watch->broken) {
-        watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
-        watch_want_list(watch);
-        watch_try_later(watch, -1);
-    } else if (answer->outcome == KUBE_OK && !answer->body_cut) {
+    if (watch->broken)
+        watch_start_over(watch);
+    else if (answer->outcome == KUBE_OK && !answer->body_cut)
         next_page(watch);
-    } else {
+    else
         after_bad_page(watch, answer);
-    }
     list_split_done(&watch->page);
     watch_leave(watch);
 }

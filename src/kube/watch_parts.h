@@ -88,6 +88,8 @@ void watch_want_list(struct kube_watch *watch);
 void watch_schedule(struct kube_watch *watch, int64_t delay_us);
 /* Schedules the next attempt after a back-off of at least retry_after_us (-1: no Retry-After). */
 void watch_try_later(struct kube_watch *watch, int64_t retry_after_us);
+/* Reports watch->broken, and lists again after a back-off. */
+void watch_start_over(struct kube_watch *watch);
 /* A stream that lasts this long shows that the server is healthy, and resets the back-off. */
 #define WATCH_GOOD_STREAM_US (5 * US_PER_S)
 

@@ -45,7 +45,7 @@ static bool is_repeated(struct kube_watch *watch, const char *line, size_t lengt
         !callbacks->may_know(watch->context, guess))
         return false;
     CLEANUP_JSON cJSON *object = kube_event_peek(line, length);
-    const char *version = object ? kube_object_version(object) : NULL;
+    const char *version = kube_object_version(object);
     if (!version || !callbacks->knows(watch->context, object))
         return false;
     str_replace(&watch->version, version);
@@ -110,7 +110,7 @@ static bool take_lines(struct kube_watch *watch, const char *bytes, size_t lengt
     const char *end = bytes + length;
     for (const char *at = bytes; at < end;) {
         const char *newline = memchr(at, '\n', (size_t)(end - at));
-        const char *stop = newline ? newline : end;
+        const char *stop = newline ?: end;
         const char *line = at;
         size_t line_length = (size_t)(stop - at);
         if (!newline || watch->line.length) {
@@ -210,19 +210,16 @@ static void on_stream_done(void *context, const struct kube_answer *answer)
     bool lived = has_lived(watch);
     if (lived)
         watch->failures = 0;
-    if (watch->broken) {
-        watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
-        watch_want_list(watch);
-        watch_try_later(watch, -1);
-    } else if (watch->last.tree) {
+    if (watch->broken)
+        watch_start_over(watch);
+    else if (watch->last.tree)
         after_error_line(watch);
-    } else if (answered && answer->outcome == KUBE_OK && !answer->body_cut) {
+    else if (answered && answer->outcome == KUBE_OK && !answer->body_cut)
         resume(watch, lived);
-    } else if (answered) {
+    else if (answered)
         after_loss(watch, answer, lived);
-    } else {
+    else
         after_refusal(watch, answer);
-    }
     watch_leave(watch);
 }
 
