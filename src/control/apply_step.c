@@ -12,8 +12,7 @@ const cJSON *apply_step_entry(const cJSON *object, const char *field_manager)
 
 const char *apply_step_time(const cJSON *object, const char *field_manager)
 {
-    const char *text = json_str(apply_step_entry(object, field_manager), "time");
-    return text ? text : "";
+    return json_str(apply_step_entry(object, field_manager), "time") ?: "";
 }
 
 /* A digest of a Secret would let a reader of the journal test guesses of its values. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/cause.h"
 
+#include "base/lists.h"
+
 #include <ctype.h>
 
 enum { SCAN_MAX = 512, SETTING_MAX = 16, NAME_BYTES_MAX = 64 };
@@ -49,10 +51,8 @@ static bool may_assign_secret(const char *cause, size_t at)
     static const char *const signs[] = {"kubectl", " --",   "env", "pass", "pw",
                                         "secret",  "token", "key", "auth", "cred"};
     CLEANUP_FREE char *before = xstrndup(cause, at);
-    for (size_t i = 0; i < ARRAY_SIZE(signs); i++) {
-        if (strcasestr(before, signs[i]))
-            return true;
-    }
+    if (ANY(sign, signs, ARRAY_SIZE(signs), strcasestr(before, *sign)))
+        return true;
     for (size_t i = at; i > 0 && (isalnum((unsigned char)cause[i - 1]) || cause[i - 1] == '_'); i--)
         if (isupper((unsigned char)cause[i - 1]) && !islower((unsigned char)cause[i]))
             return true; /* an environment variable */
@@ -88,10 +88,7 @@ static const char *after_flag(const char *word, size_t length)
     if (isalpha((unsigned char)word[1]))
         return length > 2 ? word + 2 : strchr("fkn", word[1]) ? NULL : next;
     CLEANUP_FREE char *flag = xstrndup(word, length);
-    for (size_t i = 0; word[1] == '-' && i < ARRAY_SIZE(signs); i++)
-        if (strcasestr(flag, signs[i]))
-            return next;
-    return NULL;
+    return word[1] == '-' && ANY(sign, signs, ARRAY_SIZE(signs), strcasestr(flag, *sign)) ? next : NULL;
 }
 
 /* "password: SECRET", "X-Api-Key:SECRET" or "Bearer SECRET"; not "bypass: ...". */

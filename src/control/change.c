@@ -9,6 +9,7 @@
 #include "journal/history.h"
 #include "kube/diff.h"
 #include "kube/object.h"
+#include "kube/status.h"
 
 #define CHART_LABEL "helm.sh/chart"
 enum { TEXT_MAX = 512 };
@@ -56,7 +57,7 @@ static int64_t newest_write_us(const cJSON *object)
 /* If observedGeneration is behind, the edit came after the write of that status. Returns that time, or 0. */
 static int64_t earliest_edit_us(const cJSON *object)
 {
-    if (json_int64_or(json_get(object, "status"), "observedGeneration", 0) >= kube_object_generation(object))
+    if (kube_status_is_current(object))
         return 0;
     JSON_EACH (entry, entries_of(object))
         if (json_get(entry, "fieldsV1", "f:status", "f:observedGeneration"))
@@ -102,7 +103,7 @@ void change_attribute_by_mark(const struct change *change, const char *field, cJ
 {
     JSON_EACH (entry, change->managers) {
         if (json_get(detail, HISTORY_CHANGED_US) || !time_of(entry) ||
-            !json_path(entry, "fieldsV1", "f:metadata", "f:annotations", field, NULL))
+            !json_get(entry, "fieldsV1", "f:metadata", "f:annotations", field))
             continue;
         json_set_str(detail, HISTORY_ACTOR, json_str(entry, "manager"));
         json_add_int64(detail, HISTORY_CHANGED_US, time_of(entry));
@@ -278,9 +279,7 @@ static char *scalar_text(const cJSON *value)
 
 void change_add_path(cJSON *detail, const char *path, const char *from, const char *to)
 {
-    cJSON *changes = json_get(detail, HISTORY_CHANGES);
-    if (!changes)
-        changes = json_add_array(detail, HISTORY_CHANGES);
+    cJSON *changes = json_get(detail, HISTORY_CHANGES) ?: json_add_array(detail, HISTORY_CHANGES);
     if (cJSON_GetArraySize(changes) == HISTORY_CHANGES_MAX) {
         json_set_item(detail, HISTORY_MORE_CHANGES,
                       json_new_int64(json_int64_or(detail, HISTORY_MORE_CHANGES, 0) + 1));
@@ -337,7 +336,7 @@ static cJSON *finish(struct description *description)
     add_text(description->detail, HISTORY_ACTOR, buf_text(&names));
     add_text(description->detail, HISTORY_USER, change->user);
     add_text(description->detail, HISTORY_CHART, change->chart);
-    int64_t at_us = description->changed_us ? description->changed_us : change->seen_us / US_PER_S * US_PER_S;
+    int64_t at_us = description->changed_us ?: change->seen_us / US_PER_S * US_PER_S;
     if (at_us)
         json_add_int64(description->detail, HISTORY_CHANGED_US, at_us);
     if (change->seen_us)

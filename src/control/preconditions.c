@@ -92,15 +92,9 @@ static int check_pair(const cJSON *holder, const char *what, struct error **err)
  * delete the dependents. */
 int preconditions_check_orphan_delete(const cJSON *body, bool dry_run, struct error **err)
 {
-    static const char *const members[] = {"apiVersion", "kind", "preconditions", "propagationPolicy",
-                                          "dryRun"};
-    JSON_EACH (member, body) {
-        size_t i = 0;
-        while (i < ARRAY_SIZE(members) && strcmp(members[i], member->string) != 0)
-            i++;
-        if (i == ARRAY_SIZE(members))
+    JSON_EACH (member, body)
+        if (!IS_ONE_OF(member->string, "apiVersion", "kind", "preconditions", "propagationPolicy", "dryRun"))
             return error_set(err, ERROR_INVALID, "refusing to send an orphan delete with %s", member->string);
-    }
     const cJSON *dry = json_get(body, "dryRun");
     bool is_dry = cJSON_GetArraySize(dry) == 1 && cJSON_IsString(dry->child) &&
                   strcmp(dry->child->valuestring, "All") == 0;

@@ -49,32 +49,19 @@ int step_kind_of_text(const char *text)
     return -1;
 }
 
-static bool is_among(const char *const *words, size_t count, const char *text)
-{
-    for (size_t i = 0; i < count; i++)
-        if (str_equal(words[i], text))
-            return true;
-    return false;
-}
+#define X(word) word,
+static const char *const operation_kinds[] = {OPERATION_KINDS(X) NULL};
+static const char *const operation_outcomes[] = {OPERATION_OUTCOMES(X) NULL};
+#undef X
 
 bool step_is_operation_kind(const char *text)
 {
-    static const char *const words[] = {
-#define X(word) word,
-        OPERATION_KINDS(X)
-#undef X
-    };
-    return is_among(words, ARRAY_SIZE(words), text);
+    return str_is_listed(text, operation_kinds);
 }
 
 bool step_is_operation_outcome(const char *text)
 {
-    static const char *const words[] = {
-#define X(word) word,
-        OPERATION_OUTCOMES(X)
-#undef X
-    };
-    return is_among(words, ARRAY_SIZE(words), text);
+    return str_is_listed(text, operation_outcomes);
 }
 
 /* --- stamps --------------------------------------------------------------------------------------------- */

@@ -26,8 +26,7 @@ struct trouble_log {
 
 static uint64_t hash_of(const char *first, const char *second, const char *third)
 {
-    CLEANUP_FREE char *text =
-        xasprintf("%s/%s/%s", first ? first : "", second ? second : "", third ? third : "");
+    CLEANUP_FREE char *text = xasprintf("%s/%s/%s", first ?: "", second ?: "", third ?: "");
     uint8_t digest[SHA256_SIZE];
     sha256_once(text, strlen(text), digest);
     uint64_t hash = 0;
@@ -72,10 +71,7 @@ static bool remember(struct trouble_log *log, struct journal_entry *note, const 
     object->scope = scope;
     uint32_t hash = (uint32_t)hash_of(note->reason, json_str(detail, HISTORY_CONTAINER), NULL) ^
                     (uint32_t)json_int64_or(detail, HISTORY_EXIT_CODE, 0);
-    for (size_t i = 0; i < object->count; i++)
-        if (object->seen[i] == hash)
-            return false;
-    if (object->count == TROUBLES_PER_OBJECT)
+    if (object->count == TROUBLES_PER_OBJECT || ANY(seen, object->seen, object->count, *seen == hash))
         return false;
     object->seen[object->count++] = hash;
     note->operation = object->operation ?: note->operation;
@@ -103,13 +99,7 @@ void trouble_log_free(struct trouble_log *log)
 {
     if (!log)
         return;
-    struct troubled *object = log->objects;
-    HASH_CLEAR(hh, log->objects);
-    while (object) {
-        struct troubled *next = object->hh.next;
-        free(object);
-        object = next;
-    }
+    FREE_TABLE(log->objects, free);
     free(log);
 }
 

@@ -52,11 +52,9 @@ static struct step_request *block_request(const struct flight *blocked)
 /* An open block step on the same object, or NULL. */
 static struct flight *find_block(const struct flight *blocked)
 {
-    struct flight *flight = NULL;
-    DL_FOREACH (blocked->gateway->flights, flight) {
+    for (struct flight *flight = blocked->gateway->flights; flight; flight = flight->next)
         if (flight->kind == STEP_BLOCK && strcmp(flight->object_key, blocked->object_key) == 0)
             return flight;
-    }
     return NULL;
 }
 
@@ -105,7 +103,7 @@ void flight_give_up(struct flight *flight)
         flight->block_wanted = false; /* a later reconcile decides again */
         return;
     }
-    struct flight *block = flight->block ? flight->block : find_block(flight);
+    struct flight *block = flight->block ?: find_block(flight);
     if (!block) {
         send_block(flight);
         return;

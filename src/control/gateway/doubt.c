@@ -79,7 +79,7 @@ static bool settled_by_person(const struct flight *flight, const cJSON *object, 
     const char *why = strchr(verdict, ';');
     while (why && (*why == ';' || *why == ' '))
         why++;
-    *ret_reason = xasprintf("settled by a person%s%.200s", why && *why ? ": " : "", why ? why : "");
+    *ret_reason = xasprintf("settled by a person%s%.200s", why && *why ? ": " : "", why ?: "");
     return true;
 }
 
@@ -161,8 +161,7 @@ static bool assumes_one_leader(const struct flight *flight, enum step_verdict ve
 
 static void take_verdict(struct flight *flight, const cJSON *object)
 {
-    const struct gateway_options *options = &flight->gateway->options;
-    bool leads = !options->may_write || options->may_write(options->context);
+    bool leads = gateway_may_write(flight->gateway);
     enum step_verdict verdict = resolve(flight, flight->key, object);
     if (assumes_one_leader(flight, verdict, object)) {
         if (flight->other_leader_wrote) {
@@ -200,7 +199,7 @@ static void take_verdict(struct flight *flight, const cJSON *object)
     }
     flight->is_unconfirmed = !settled && is_unconfirmed(flight, verdict);
     flight_close(flight, kind_of_verdict(verdict), 0, object,
-                 settled ? settled : verdict_reason(flight, verdict, object));
+                 settled ?: verdict_reason(flight, verdict, object));
 }
 
 /* Whether the API server reports the object as not found. A 404 from a proxy or for a missing CRD does not

@@ -36,8 +36,7 @@ void flight_set_state(struct flight *flight, enum flight_state next)
 static bool may_leave(void *context)
 {
     struct flight *flight = context;
-    const struct gateway_options *options = &flight->gateway->options;
-    if (flight->gateway->stopping || (options->may_write && !options->may_write(options->context)))
+    if (flight->gateway->stopping || !gateway_may_write(flight->gateway))
         return false;
     ENSURE(flight->state == FLIGHT_SENT && !flight->left);
     if (!flight_start_horizon(flight))
@@ -52,7 +51,7 @@ static bool may_leave(void *context)
 static void remember_answer(struct flight *flight, const struct kube_answer *answer)
 {
     flight->last_http = answer->http;
-    str_replace(&flight->last_reason, answer->reason ? answer->reason : "");
+    str_replace(&flight->last_reason, answer->reason ?: "");
     str_replace(&flight->last_summary, answer->summary);
     response_redact_summary(flight->resource, flight->last_summary);
 }
@@ -98,7 +97,7 @@ static void take_not_sent(struct flight *flight)
 {
     struct gateway *gateway = flight->gateway;
     struct env *env = gateway->options.env;
-    if (gateway->options.may_write == NULL || gateway->options.may_write(gateway->options.context))
+    if (gateway_may_write(gateway))
         gateway_hold_until(gateway,
                            env_boot_us(env) + kube_backoff_us(env, gateway->not_sent_in_a_row++, -1));
     if (flight->unknowns == 0)
@@ -193,14 +192,13 @@ static void write_done(void *context, const struct kube_answer *answer)
 /* Why the request must not be sent although its journal entry is durable, or NULL. */
 static const char *why_not_now(const struct flight *flight)
 {
-    const struct gateway_options *options = &flight->gateway->options;
-    if (options->may_write && !options->may_write(options->context))
+    if (!gateway_may_write(flight->gateway))
         return "the lease was lost before it was sent";
     if (flight->gateway->stopping)
         return "stopped before it was sent";
     /* A full or slow disk has held the intent back for so long that the decision behind it may be stale. A
      * create has no precondition that would detect that. */
-    if (env_boot_us(options->env) - flight->decided_boot_us >= HORIZON_US)
+    if (env_boot_us(flight->gateway->options.env) - flight->decided_boot_us >= HORIZON_US)
         return "the step expired while waiting for the journal";
     return NULL;
 }

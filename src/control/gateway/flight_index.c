@@ -10,7 +10,7 @@ enum { LOOKUP_ROOM = 256 };
 
 char *gateway_object_key(enum kube_resource resource, const char *namespace, const char *name)
 {
-    return xasprintf("%s/%s/%s", kube_resource_id(resource), namespace ? namespace : "", name);
+    return xasprintf("%s/%s/%s", kube_resource_id(resource), namespace ?: "", name);
 }
 
 /* A lookup key. Each reconcile looks up every pod, so a key that fits is built on the stack. */
@@ -27,7 +27,7 @@ static void lookup_done(struct lookup *lookup)
 static const char *lookup_key(struct lookup *lookup, enum kube_resource resource, const char *namespace,
                               const char *name)
 {
-    const char *const parts[] = {kube_resource_id(resource), "/", namespace ? namespace : "", "/", name};
+    const char *const parts[] = {kube_resource_id(resource), "/", namespace ?: "", "/", name};
     char *at = lookup->room;
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
         size_t length = strlen(parts[i]);

@@ -336,3 +336,14 @@ void gateway_forget_closed(struct gateway *gateway);
 
 /* gateway.c, stopping */
 void gateway_check_stopped(struct gateway *gateway);
+
+static inline bool gateway_may_write(const struct gateway *gateway)
+{
+    return !gateway->options.may_write || gateway->options.may_write(gateway->options.context);
+}
+
+/* The others follow in workload_next. workload may be NULL. */
+static inline const struct flight *first_flight(const struct workload *workload)
+{
+    return workload ? workload->flights : NULL;
+}

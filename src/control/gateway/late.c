@@ -10,11 +10,16 @@
 
 #include <ctype.h>
 
+static void closed_key_free(struct closed_key *closed)
+{
+    free(closed->key);
+    free(closed);
+}
+
 static void forget(struct gateway *gateway, struct closed_key *closed)
 {
     HASH_DEL(gateway->closed_keys, closed);
-    free(closed->key);
-    free(closed);
+    closed_key_free(closed);
 }
 
 void gateway_remember_closed(struct gateway *gateway, const struct flight *flight)
@@ -35,9 +40,8 @@ static void append_late(struct gateway *gateway, int64_t step, int64_t operation
     struct late *late = &gateway->late;
     /* A `late` entry that is not committed yet is invisible to a journal lookup. So the newest ones are
      * remembered here, or a step could get a second one. */
-    for (size_t i = 0; i < LATE_NEWEST; i++)
-        if (late->newest[i] == step)
-            return;
+    if (ANY(newest, late->newest, LATE_NEWEST, *newest == step))
+        return;
     late->newest[late->newest_at++ % LATE_NEWEST] = step;
     journal_append(
         gateway->options.journal,
@@ -72,9 +76,8 @@ static void ask(struct gateway *gateway)
     if (!late->asking)
         return;
     late->count -= count;
-    if (late->count > 0)
-        return;
-    free(STEAL(late->questions));
+    if (late->count == 0)
+        free(STEAL(late->questions));
 }
 
 static void put_question(struct gateway *gateway, uint64_t nonce, int64_t step)
@@ -147,13 +150,7 @@ void gateway_observe_key(struct gateway *gateway, const char *key)
 
 void gateway_forget_closed(struct gateway *gateway)
 {
-    struct closed_key *closed = gateway->closed_keys, *next = NULL;
-    HASH_CLEAR(hh, gateway->closed_keys);
-    for (; closed; closed = next) {
-        next = closed->hh.next;
-        free(closed->key);
-        free(closed);
-    }
+    FREE_TABLE(gateway->closed_keys, closed_key_free);
     journal_look_forget(gateway->options.journal, gateway);
     free(gateway->late.asked);
     free(gateway->late.questions);

@@ -8,11 +8,6 @@
 
 #include <utlist.h>
 
-static bool is_leader(const struct gateway *gateway)
-{
-    return !gateway->options.may_write || gateway->options.may_write(gateway->options.context);
-}
-
 bool gateway_is_elsewhere(const struct gateway *gateway, int64_t operation)
 {
     const struct gateway_options *options = &gateway->options;
@@ -23,8 +18,7 @@ bool gateway_is_elsewhere(const struct gateway *gateway, int64_t operation)
 
 static bool has_flights(const struct workload *workload, int64_t operation)
 {
-    for (const struct flight *flight = workload ? workload->flights : NULL; flight;
-         flight = flight->workload_next)
+    for (const struct flight *flight = first_flight(workload); flight; flight = flight->workload_next)
         if (flight->operation == operation)
             return true;
     return false;
@@ -77,11 +71,9 @@ static void append_end(struct gateway *gateway, int64_t operation, const char *o
 
 static struct pending_end *find_pending_end(const struct gateway *gateway, int64_t operation)
 {
-    struct pending_end *end = NULL;
-    DL_FOREACH (gateway->pending_ends, end) {
+    for (struct pending_end *end = gateway->pending_ends; end; end = end->next)
         if (end->operation == operation)
             return end;
-    }
     return NULL;
 }
 
@@ -158,7 +150,7 @@ void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_
 {
     PRE(outcome);
     /* A process that was frozen past its Lease would decide from a stale cache and expired timers. */
-    if (!is_leader(gateway))
+    if (!gateway_may_write(gateway))
         return;
     const struct workload *workload = gateway_find_workload(gateway, resource, namespace, name);
     /* Look both up first: the arguments may be borrowed from an operation that ends here. */
@@ -189,7 +181,7 @@ void gateway_set_end_facts(struct gateway *gateway, const char *kind, const stru
 /* An operation without a target, such as a repair or a cleanup, is stored with "" as its target. */
 static bool has_goal(const struct journal_open_operation *open, const struct step_request *request)
 {
-    return str_equal(open->go_to ? open->go_to : "", request->go_to ? request->go_to : "");
+    return str_equal(open->go_to ?: "", request->go_to ?: "");
 }
 
 int64_t gateway_take_operation(struct gateway *gateway, const struct step_request *request)
@@ -217,11 +209,11 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
         const char *failure = journal_operation_failure(journal, open->seq);
         const char *reason =
             json_bool_or(request->operation_detail, HISTORY_UNDO, false) ? "undone" : "replaced";
-        append_end(gateway, open->seq, failure ? "failed" : "superseded", failure ? failure : reason);
+        append_end(gateway, open->seq, failure ? "failed" : "superseded", failure ?: reason);
     }
     CLEANUP_JSON cJSON *detail = json_new_object();
-    json_add_str(detail, JOURNAL_DETAIL_FROM, request->come_from ? request->come_from : "");
-    json_add_str(detail, JOURNAL_DETAIL_TO, request->go_to ? request->go_to : "");
+    json_add_str(detail, JOURNAL_DETAIL_FROM, request->come_from ?: "");
+    json_add_str(detail, JOURNAL_DETAIL_TO, request->go_to ?: "");
     JSON_EACH (member, request->operation_detail)
         if (!json_get(detail, member->string))
             json_add_item(detail, member->string, json_copy(member));
@@ -237,7 +229,7 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
 static bool may_record(const struct gateway *gateway)
 {
     enum journal_health health = journal_health(gateway->options.journal);
-    return is_leader(gateway) && health != JOURNAL_FULL && health != JOURNAL_DEAD;
+    return gateway_may_write(gateway) && health != JOURNAL_FULL && health != JOURNAL_DEAD;
 }
 
 void gateway_begin_operation(struct gateway *gateway, const struct step_request *request)

@@ -57,8 +57,7 @@ void flight_report_recovery(const struct flight *flight, const char *result, con
 static void report_copy(const struct gateway *gateway, const struct open_copy *copy, const char *result,
                         const char *reason)
 {
-    CLEANUP_FREE char *object =
-        xasprintf("%s/%s/%s", copy->object, copy->namespace ? copy->namespace : "", copy->name);
+    CLEANUP_FREE char *object = xasprintf("%s/%s/%s", copy->object, copy->namespace ?: "", copy->name);
     report(gateway, object, copy->seq, copy->action, result, reason);
 }
 
@@ -94,24 +93,19 @@ static void open_copy_done(struct open_copy *copy)
         free(texts[i]);
 }
 
-struct operation_search {
-    int64_t seq;
-    const char *step_object;
-    struct flight *flight;
-};
-static void take_operation_object(void *context, const struct journal_open_operation *operation)
+static void take_operation_object(struct flight *flight, const char *step_object)
 {
-    struct operation_search *search = context;
-    if (operation->seq != search->seq)
+    const struct journal_open_operation *operation =
+        journal_open_operation_at(flight->gateway->options.journal, flight->operation);
+    if (!operation)
         return;
     /* Earlier releases stored the operation of an apply without its API group; its step has the group. */
-    enum kube_resource resource = search->flight->resource;
-    if (!str_equal(operation->object, search->step_object) &&
-        kube_resource_by_name(operation->object, &resource) < 0)
+    enum kube_resource resource = flight->resource;
+    if (!str_equal(operation->object, step_object) && kube_resource_by_name(operation->object, &resource) < 0)
         return;
     const char *namespace = operation->namespace && *operation->namespace ? operation->namespace : NULL;
-    flight_join_workload(search->flight, resource, namespace, operation->name);
-    str_replace(&search->flight->blame, search->flight->workload->key);
+    flight_join_workload(flight, resource, namespace, operation->name);
+    str_replace(&flight->blame, flight->workload->key);
 }
 
 static void take_detail(struct flight *flight, const char *text)
@@ -150,8 +144,7 @@ static struct flight *flight_of_copy(struct gateway *gateway, const struct open_
     flight->undecided = true;
     flight_set_state(flight, FLIGHT_PAUSE);
     take_detail(flight, copy->detail);
-    struct operation_search search = {.seq = copy->operation, .step_object = copy->object, .flight = flight};
-    journal_open_operations_each(gateway->options.journal, take_operation_object, &search);
+    take_operation_object(flight, copy->object);
     size_t length = 0;
     if (step_kind_info(kind)->keep_body)
         flight->body = journal_step_body(gateway->options.journal, copy->seq, &length);
@@ -221,9 +214,9 @@ static void take_over_all(struct gateway *gateway, const struct open_list *list)
 {
     /* A block refers to the step that it blocks, so blocks are recovered last. */
     for (int blocks = 0; blocks <= 1; blocks++)
-        EACH (item, list->items, list->count)
-            if ((step_kind_of_text(item->action) == STEP_BLOCK) == (blocks == 1))
-                take_over(gateway, item);
+        EACH (copy, list->items, list->count)
+            if ((step_kind_of_text(copy->action) == STEP_BLOCK) == (blocks == 1))
+                take_over(gateway, copy);
 }
 
 static void tell_recovered(void *context)
@@ -241,11 +234,9 @@ void gateway_note_decided(struct gateway *gateway, struct flight *decided)
         decided->undecided = false;
     if (!gateway->recovered || gateway->recover_timer)
         return;
-    const struct flight *flight = NULL;
-    DL_FOREACH (gateway->flights, flight) {
+    for (const struct flight *flight = gateway->flights; flight; flight = flight->next)
         if (flight->undecided)
             return;
-    }
     gateway->recover_timer = env_timer_start(gateway->options.env, 0, tell_recovered, gateway);
 }
 
@@ -255,10 +246,9 @@ static void start_reading(void *context)
     struct gateway *gateway = context;
     gateway->recover_timer = NULL;
     struct flight *flight = NULL, *next = NULL;
-    DL_FOREACH_SAFE (gateway->flights, flight, next) {
+    DL_FOREACH_SAFE (gateway->flights, flight, next)
         if (flight->undecided)
             flight_read(flight, 0);
-    }
     gateway_note_decided(gateway, NULL);
 }
 
@@ -270,12 +260,12 @@ void gateway_recover(struct gateway *gateway, bool went_back, env_callback *done
     struct open_list list = {.gateway = gateway};
     journal_open_steps_each(gateway->options.journal, collect, &list);
     if (went_back)
-        EACH (item, list.items, list.count)
-            close_overtaken(gateway, item);
+        EACH (copy, list.items, list.count)
+            close_overtaken(gateway, copy);
     else
         take_over_all(gateway, &list);
-    EACH_MUTABLE (item, list.items, list.count)
-        open_copy_done(item);
+    EACH_MUTABLE (copy, list.items, list.count)
+        open_copy_done(copy);
     free(list.items);
     gateway->recover_timer = env_timer_start(gateway->options.env, 0, start_reading, gateway);
 }

@@ -8,7 +8,7 @@
 /* NULL and "" are the same. */
 static bool same_text(const char *one, const char *other)
 {
-    return strcmp(one ? one : "", other ? other : "") == 0;
+    return strcmp(one ?: "", other ?: "") == 0;
 }
 
 /* A value that the response omits is not a mismatch. */
@@ -29,8 +29,7 @@ static bool is_success_of(const cJSON *body, const struct response_target *targe
 static bool is_kind_of(const cJSON *body, const struct response_target *target)
 {
     const char *kind = json_str(body, "kind");
-    if (target->subresource && !str_equal(target->subresource, "status") &&
-        !str_equal(target->subresource, "resize"))
+    if (target->subresource && !IS_ONE_OF(target->subresource, "status", "resize"))
         return kind && *kind;
     return str_equal(kind, kube_resource_info(target->resource)->kind);
 }
@@ -64,8 +63,7 @@ char *response_foreign_sentence(const struct kube_answer *answer, const struct r
 {
     if (answer->stranger)
         return xasprintf("%d, but %s", answer->http, answer->stranger);
-    CLEANUP_FREE char *ref =
-        kube_object_ref_text(target->resource, target->namespace, target->name ? target->name : "");
+    CLEANUP_FREE char *ref = kube_object_ref_text(target->resource, target->namespace, target->name ?: "");
     return xasprintf("%d, but the response is not %s; check for a proxy in front of the API server",
                      answer->http, ref);
 }

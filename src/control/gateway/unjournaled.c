@@ -96,14 +96,12 @@ bool unjournaled_has_deciding_field(enum kube_resource resource, const cJSON *st
 /* metadata may hold only the resourceVersion precondition. */
 static bool has_only_status(const cJSON *body)
 {
-    JSON_EACH (member, body) {
-        if (strcmp(member->string, "status") != 0 && strcmp(member->string, "metadata") != 0)
+    JSON_EACH (member, body)
+        if (!IS_ONE_OF(member->string, "status", "metadata"))
             return false;
-    }
-    JSON_EACH (member, json_get(body, "metadata")) {
-        if (strcmp(member->string, "resourceVersion") != 0)
+    JSON_EACH (member, json_get(body, "metadata"))
+        if (!str_equal(member->string, "resourceVersion"))
             return false;
-    }
     return cJSON_IsObject(json_get(body, "status"));
 }
 
@@ -137,8 +135,7 @@ static bool is_allowed(const struct unjournaled_request *request)
 
 static bool is_method_of_kind(const struct unjournaled_request *request)
 {
-    const char *methods = kinds[request->kind].methods;
-    return strstr(methods, request->method) != NULL;
+    return strstr(kinds[request->kind].methods, request->method) != NULL;
 }
 
 static bool may_leave(void *context)
@@ -192,8 +189,7 @@ static char *write_path(const struct unjournaled *unjournaled, const struct unjo
     kube_path_add_query(&path, "timeout", request->timeout_us > WRITE_TIMEOUT_US ? "35s" : "10s");
     if (request->kind == UNJOURNALED_DRY_DELETE)
         return path;
-    kube_path_add_query(&path, "fieldManager",
-                        request->field_manager ? request->field_manager : unjournaled->options.field_manager);
+    kube_path_add_query(&path, "fieldManager", request->field_manager ?: unjournaled->options.field_manager);
     if (request->is_forced)
         kube_path_add_query(&path, "force", "true");
     if (request->is_strict)
@@ -213,7 +209,7 @@ void unjournaled_write(struct unjournaled *unjournaled, const struct unjournaled
     call->unjournaled = unjournaled;
     call->done = done;
     call->context = context;
-    const char *name = request->name ? request->name : kube_object_name(request->body);
+    const char *name = request->name ?: kube_object_name(request->body);
     call->resource = request->resource;
     call->namespace = xstrdup_or_null(request->namespace);
     call->name = xstrdup_or_null(name);

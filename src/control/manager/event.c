@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/manager/event.h"
 
+#include "base/json_make.h"
 #include "base/sha256.h"
 #include "base/time_text.h"
 #include "base/utf8.h"
@@ -75,11 +76,7 @@ void event_recorder_free(struct event_recorder *recorder)
     if (!recorder)
         return;
     env_timer_cancel(recorder->env, &recorder->timer);
-    struct event *event = NULL, *next = NULL;
-    HASH_ITER (hh, recorder->events, event, next) {
-        HASH_DEL(recorder->events, event);
-        event_free(event);
-    }
+    FREE_TABLE(recorder->events, event_free);
     free(recorder->component);
     free(recorder->instance);
     free(recorder);
@@ -92,8 +89,7 @@ static cJSON *event_body(const struct event_recorder *recorder, const struct eve
     char first[TIME_TEXT_SIZE], last[TIME_TEXT_SIZE];
     time_format_seconds(event->first_wall_us, first);
     time_format_seconds(event->last_wall_us, last);
-    cJSON *body =
-        kube_manifest(KUBE_EVENT, event->namespace ? event->namespace : "default", event->event_name);
+    cJSON *body = kube_manifest(KUBE_EVENT, event->namespace ?: "default", event->event_name);
     cJSON *about = json_add_object(body, "involvedObject");
     kube_add_type(about, event->resource);
     json_add_str(about, "name", event->name);
@@ -117,10 +113,7 @@ static cJSON *count_body(const struct event *event)
 {
     char last[TIME_TEXT_SIZE];
     time_format_seconds(event->last_wall_us, last);
-    cJSON *body = json_new_object();
-    json_add_int64(body, "count", event->count);
-    json_add_str(body, "lastTimestamp", last);
-    return body;
+    return json_make("{count: %d, lastTimestamp: %s}", event->count, last);
 }
 
 /* --- sending -------------------------------------------------------------------------------------------- */
@@ -159,17 +152,16 @@ static void send_event(struct event_recorder *recorder, struct event *event)
     event->under_way = true;
     event->creating = is_new;
     recorder->under_way++;
-    unjournaled_write(
-        recorder->unjournaled,
-        &(struct unjournaled_request){.kind = UNJOURNALED_EVENT,
-                                      .method = is_new ? "POST" : "PATCH",
-                                      .resource = KUBE_EVENT,
-                                      .namespace = event->namespace ? event->namespace : "default",
-                                      .name = is_new ? NULL : event->event_name,
-                                      .content_type = is_new ? KUBE_JSON : KUBE_MERGE,
-                                      .body = body,
-                                      .timeout_us = LONG_WRITE_TIMEOUT_US},
-        sent, event);
+    unjournaled_write(recorder->unjournaled,
+                      &(struct unjournaled_request){.kind = UNJOURNALED_EVENT,
+                                                    .method = is_new ? "POST" : "PATCH",
+                                                    .resource = KUBE_EVENT,
+                                                    .namespace = event->namespace ?: "default",
+                                                    .name = is_new ? NULL : event->event_name,
+                                                    .content_type = is_new ? KUBE_JSON : KUBE_MERGE,
+                                                    .body = body,
+                                                    .timeout_us = LONG_WRITE_TIMEOUT_US},
+                      sent, event);
 }
 
 static void pump(void *context)
@@ -198,8 +190,7 @@ static void pump(void *context)
 
 static void drop_oldest(struct event_recorder *recorder)
 {
-    struct event *event = NULL, *next = NULL;
-    HASH_ITER (hh, recorder->events, event, next) {
+    for (struct event *event = recorder->events; event; event = event->hh.next) {
         if (event->under_way)
             continue;
         HASH_DEL(recorder->events, event);
@@ -212,9 +203,9 @@ static struct event *event_of(struct event_recorder *recorder, const struct even
                               bool warning, const char *reason, const char *note, const char *key)
 {
     CLEANUP_FREE char *short_note = utf8_cut(note, NOTE_MAX);
-    CLEANUP_FREE char *identity = xasprintf("%s/%s/%s/%s/%s/%s", kube_resource_id(subject->resource),
-                                            subject->namespace ? subject->namespace : "", subject->name,
-                                            subject->uid ? subject->uid : "", reason, key ? key : short_note);
+    CLEANUP_FREE char *identity =
+        xasprintf("%s/%s/%s/%s/%s/%s", kube_resource_id(subject->resource), subject->namespace ?: "",
+                  subject->name, subject->uid ?: "", reason, key ?: short_note);
     struct event *event = NULL;
     HASH_FIND_STR(recorder->events, identity, event);
     if (event)

@@ -106,8 +106,8 @@ static void hand_over(void *context)
     gateway_note_other_leader(services->gateway);
     struct wait_list waits = {0};
     journal_open_waits_each(services->journal, collect_wait, &waits);
-    for (size_t i = 0; i < waits.count; i++)
-        journal_wait_end(services->journal, waits.items[i], "dropped");
+    EACH (wait, waits.items, waits.count)
+        journal_wait_end(services->journal, *wait, "dropped");
     free(waits.items);
     notices_forget(manager);
     for (const struct reconciler *each = manager->reconcilers; each; each = each->next)

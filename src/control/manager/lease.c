@@ -162,9 +162,8 @@ static void take_object(struct lease *lease, const cJSON *object)
     int64_t earlier_term = lease->transitions, earlier_renewal_us = lease->renew_time_us;
     str_replace(&lease->version, version);
     str_replace(&lease->uid, json_str(object, "metadata", "uid"));
-    const char *holder = json_str(spec, "holderIdentity");
-    str_replace(&lease->holder, holder ? holder : "");
-    str_replace(&lease->head, json_path_str(object, "metadata", "annotations", head_annotation(lease), NULL));
+    str_replace(&lease->holder, json_str(spec, "holderIdentity") ?: "");
+    str_replace(&lease->head, json_str(object, "metadata", "annotations", head_annotation(lease)));
     lease->transitions = MAX(0, json_int64_or(spec, "leaseTransitions", 0));
     int64_t length_s = json_int64_or(spec, "leaseDurationSeconds", LEASE_US / US_PER_S);
     lease->length_us = MIN(MAX(length_s, 1), 3600) * US_PER_S;
@@ -412,7 +411,7 @@ static cJSON *guarded_patch(const struct lease *lease)
 {
     cJSON *body = json_new_object();
     cJSON *metadata = json_add_object(body, "metadata");
-    json_add_str(metadata, "uid", lease->uid ? lease->uid : "");
+    json_add_str(metadata, "uid", lease->uid ?: "");
     json_add_str(metadata, "resourceVersion", lease->version);
     return body;
 }
@@ -444,7 +443,7 @@ static cJSON *lease_body(const struct lease *lease, bool takes)
         lease->version ? guarded_patch(lease) : kube_manifest(KUBE_LEASE, options->namespace, options->name);
     cJSON *annotations = annotations_of(body);
     json_add_str(annotations, options->is_recorder ? LEASE_RECORDER_SCOPE_ANNOTATION : LEASE_SCOPE_ANNOTATION,
-                 options->scope ? options->scope : "*");
+                 options->scope ?: "*");
     if (!takes) {
         CLEANUP_FREE char *head = journal_head_text(lease->options.journal);
         json_add_str(annotations, head_annotation(lease), head);
@@ -697,7 +696,7 @@ bool lease_has_waited(const struct lease *lease)
 static char *release_note(const struct lease *lease)
 {
     CLEANUP_JSON cJSON *note = json_new_object();
-    json_add_str(note, "uid", lease->uid ? lease->uid : "");
+    json_add_str(note, "uid", lease->uid ?: "");
     json_add_int64(note, "epoch", lease->transitions);
     json_add_int64(note, "pending_us", own_pending_us(lease));
     return json_print(note);

@@ -20,8 +20,7 @@ bool lease_view_is_of_controller(const cJSON *lease)
 
 static const char *holder_of(const cJSON *lease)
 {
-    const char *holder = json_str(lease, "spec", "holderIdentity");
-    return holder ? holder : "";
+    return json_str(lease, "spec", "holderIdentity") ?: "";
 }
 
 bool lease_view_is_held(const cJSON *lease)

@@ -145,7 +145,7 @@ static void on_finished(void *context, const struct journal_open_operation *oper
     struct manager *manager = context;
     int64_t duration_us = MAX(env_wall_us(manager->services.env) - operation->begun_us, 0);
     outcomes_count(&manager->outcomes, operation->action, outcome, duration_us);
-    const char *namespace = operation->namespace ? operation->namespace : "";
+    const char *namespace = operation->namespace ?: "";
     CLEANUP_FREE char *object =
         xasprintf("%s/%s%s%s", operation->object, namespace, *namespace ? "/" : "", operation->name);
     CLEANUP_JSON cJSON *fields = json_new_object();
@@ -153,9 +153,9 @@ static void on_finished(void *context, const struct journal_open_operation *oper
     json_add_str(fields, "kind", operation->action);
     json_add_str(fields, "outcome", outcome);
     json_add_int64(fields, "duration_ms", duration_us / US_PER_MS);
-    json_add_str(fields, "from", operation->come_from ? operation->come_from : "");
-    json_add_str(fields, "to", operation->go_to ? operation->go_to : "");
-    json_add_str(fields, "reason", reason ? reason : "");
+    json_add_str(fields, "from", operation->come_from ?: "");
+    json_add_str(fields, "to", operation->go_to ?: "");
+    json_add_str(fields, "reason", reason ?: "");
     CLEANUP_JSON cJSON *detail = NULL;
     if (operation->detail)
         (void)json_parse(operation->detail, strlen(operation->detail), &detail, NULL);

@@ -83,18 +83,8 @@ static void drop_if_empty(struct manager *manager, struct open_problems *problem
 
 void notices_forget(struct manager *manager)
 {
-    struct open_problems *problems = manager->problems;
-    HASH_CLEAR(hh, manager->problems);
-    for (struct open_problems *next = NULL; problems; problems = next) {
-        next = problems->hh.next;
-        problems_free(problems);
-    }
-    struct recent_notice *recent = manager->recent;
-    HASH_CLEAR(hh, manager->recent);
-    for (struct recent_notice *next = NULL; recent; recent = next) {
-        next = recent->hh.next;
-        free(recent);
-    }
+    FREE_TABLE(manager->problems, problems_free);
+    FREE_TABLE(manager->recent, free);
 }
 
 void notices_restore(void *context, const struct journal_entry *note)
