@@ -50,8 +50,7 @@ static void kept_free(struct kept_manifest *backup)
     struct abandoned *abandoned = backup->abandoned;
     DL_DELETE(abandoned->backup, backup);
     env_timer_cancel(abandoned->services->env, &backup->timer);
-    if (backup->call)
-        kube_call_cancel(abandoned->services->client, &backup->call);
+    kube_call_cancel(abandoned->services->client, &backup->call);
     drive_free(backup->drive);
     char *const texts[] = {backup->namespace, backup->revision, backup->name, backup->uid, backup->failure};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
@@ -62,11 +61,9 @@ static void kept_free(struct kept_manifest *backup)
 static struct kept_manifest *find(const struct abandoned *abandoned, const char *namespace,
                                   const char *revision)
 {
-    struct kept_manifest *backup = NULL;
-    DL_FOREACH (abandoned->backup, backup) {
+    for (struct kept_manifest *backup = abandoned->backup; backup; backup = backup->next)
         if (str_equal(backup->namespace, namespace) && str_equal(backup->revision, revision))
             return backup;
-    }
     return NULL;
 }
 
@@ -172,12 +169,16 @@ static bool is_abandoned(const struct kept_manifest *backup)
            env_boot_us(abandoned->services->env) - backup->since_boot_us >= abandoned->after_us;
 }
 
+static struct event_subject subject_of(const struct kept_manifest *backup)
+{
+    return (struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid};
+}
+
 static void warn_of_retries(void *context, const char *error)
 {
     const struct kept_manifest *backup = context;
-    managed_resize_warn_of_retries(
-        backup->abandoned->manager,
-        &(struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid}, error);
+    const struct event_subject subject = subject_of(backup);
+    managed_resize_warn_of_retries(backup->abandoned->manager, &subject, error);
 }
 
 /* Whether the run ended for a cause outside the resize: the controller no longer leads, or the API server
@@ -207,15 +208,13 @@ static void ended(void *context, enum error_code code, const char *sentence)
     str_replace(&backup->failure, is_let_go ? NULL : said);
     if (!is_done && !is_in_the_way(code))
         notice_announce(abandoned->manager, &(struct notice){.kind = NOTICE_WARNING,
-                                                             .subject = {KUBE_STATEFULSET, backup->namespace,
-                                                                         backup->name, backup->uid},
+                                                             .subject = subject_of(backup),
                                                              .reason = "ResizeNotResumed",
                                                              .message = said,
                                                              .is_logged = true});
     if (drive_loss(backup->drive))
         notice_announce(abandoned->manager, &(struct notice){.kind = NOTICE_WARNING,
-                                                             .subject = {KUBE_STATEFULSET, backup->namespace,
-                                                                         backup->name, backup->uid},
+                                                             .subject = subject_of(backup),
                                                              .reason = "PodsLostInResize",
                                                              .message = drive_loss(backup->drive)});
     const char *outcome = is_done ? drive_outcome(backup->drive) : is_let_go ? "cancelled" : "failed";
@@ -259,9 +258,7 @@ static void set_read(void *context, const struct kube_answer *answer)
     struct kept_manifest *backup = context;
     backup->call = NULL;
     bool is_absent = answer->http == 404 && str_equal(answer->reason, "NotFound");
-    if (is_absent || (answer->outcome == KUBE_OK && answer->body)) {
-        note_presence(backup, is_absent ? NULL : answer->body);
-    } else {
+    if (!is_absent && (answer->outcome != KUBE_OK || !answer->body)) {
         CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, backup->namespace, backup->name);
         CLEANUP_FREE char *sentence =
             kube_answer_sentence(answer, "cannot get the StatefulSet to resume its resize");
@@ -269,6 +266,7 @@ static void set_read(void *context, const struct kube_answer *answer)
         check_after(backup, CHECK_US);
         return;
     }
+    note_presence(backup, is_absent ? NULL : answer->body);
     if (is_abandoned(backup))
         begin(backup);
     else
@@ -293,8 +291,7 @@ static void on_wake(void *context, const struct kube_ref *object)
     const struct abandoned *abandoned = context;
     if (object->resource != KUBE_STATEFULSET)
         return;
-    struct kept_manifest *backup = NULL;
-    DL_FOREACH (abandoned->backup, backup) {
+    for (struct kept_manifest *backup = abandoned->backup; backup; backup = backup->next) {
         if (backup->drive && str_equal(backup->namespace, object->namespace) &&
             str_equal(backup->name, object->name)) {
             drive_wake(backup->drive);
@@ -306,10 +303,8 @@ static void on_wake(void *context, const struct kube_ref *object)
 static void abandoned_free(void *context)
 {
     struct abandoned *abandoned = context;
-    struct kept_manifest *backup = NULL, *next = NULL;
-    DL_FOREACH_SAFE (abandoned->backup, backup, next) {
-        kept_free(backup);
-    }
+    while (abandoned->backup)
+        kept_free(abandoned->backup);
     free(abandoned);
 }
 

@@ -83,7 +83,7 @@ void backup_put_pods(cJSON *backup, const cJSON *pod_snapshot)
 {
     CLEANUP_FREE char *text = json_print_sorted(pod_snapshot);
     if (strlen(text) <= PODS_BYTES_MAX)
-        json_set_str(json_ensure_object(json_get(backup, "metadata"), "annotations"), BACKUP_PODS, text);
+        kube_set_annotation(backup, BACKUP_PODS, text);
 }
 
 /* NULL unless the annotation holds a JSON object. */
@@ -108,7 +108,7 @@ void backup_put_claims(cJSON *backup, const cJSON *claims)
             json_set_item(uids, kube_object_name(claim), json_make("{uid: %s}", kube_object_uid(claim)));
     CLEANUP_FREE char *text = json_print_sorted(uids);
     if (strlen(text) <= CLAIMS_BYTES_MAX)
-        json_set_str(json_ensure_object(json_get(backup, "metadata"), "annotations"), BACKUP_CLAIMS, text);
+        kube_set_annotation(backup, BACKUP_CLAIMS, text);
 }
 
 cJSON *backup_claims(const cJSON *backup)
@@ -136,12 +136,10 @@ bool backup_has_invalid_changes(const cJSON *backup)
 static void remove_finalizer(cJSON *metadata, const char *name)
 {
     cJSON *finalizers = json_get(metadata, "finalizers");
-    cJSON *item = finalizers ? finalizers->child : NULL;
-    while (item) {
-        cJSON *next = item->next;
+    for (cJSON *item = json_first(finalizers), *next = NULL; item; item = next) {
+        next = item->next;
         if (cJSON_IsString(item) && str_equal(item->valuestring, name))
-            cJSON_Delete(cJSON_DetachItemViaPointer(finalizers, item));
-        item = next;
+            json_delete(cJSON_DetachItemViaPointer(finalizers, item));
     }
     if (finalizers && !finalizers->child)
         json_remove(metadata, "finalizers");
@@ -151,7 +149,7 @@ static void take_metadata(cJSON *metadata, const cJSON *maps)
 {
     JSON_EACH (map, maps)
         JSON_EACH (member, map)
-            if ((IS_ONE_OF(map->string, "labels", "annotations")) && member->string)
+            if (IS_ONE_OF(map->string, "labels", "annotations") && member->string)
                 json_set_item(json_ensure_object(metadata, map->string), member->string, json_copy(member));
 }
 

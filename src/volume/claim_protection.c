@@ -44,7 +44,7 @@ static cJSON *find_missing(const cJSON *object, bool is_orphan)
         if ((is_orphan && !protection->is_for_orphans) || has_option(options, protection->option))
             continue;
         CLEANUP_FREE char *merged = xasprintf("%s%s%s", protection->option, *options ? "," : "", options);
-        missing = missing ? missing : json_new_object();
+        missing = missing ?: json_new_object();
         json_set_str(missing, key, merged);
     }
     return missing;

@@ -15,11 +15,9 @@ static const cJSON *finalizers_of(const cJSON *object)
 static int count_garbage_collectors(const cJSON *object)
 {
     int count = 0;
-    JSON_EACH (finalizer, finalizers_of(object)) {
-        const char *name = cJSON_GetStringValue(finalizer);
-        if (IS_ONE_OF(name, "orphan", "foregroundDeletion"))
+    JSON_EACH (finalizer, finalizers_of(object))
+        if (IS_ONE_OF(cJSON_GetStringValue(finalizer), "orphan", "foregroundDeletion"))
             count++;
-    }
     return count;
 }
 

@@ -7,7 +7,7 @@
 static bool has_manager(const cJSON *object, const char *prefix)
 {
     return JSON_ANY(entry, json_get(object, "metadata", "managedFields"),
-                    str_starts_with(json_str(entry, "manager") ?: "", prefix));
+                    str_starts_with(json_str(entry, "manager"), prefix));
 }
 
 bool gitops_is_argo_cd(const cJSON *object)

@@ -151,9 +151,8 @@ static void leftovers_free(void *context)
 {
     struct leftovers *all = context;
     struct leftover *set = NULL, *next = NULL;
-    LL_FOREACH_SAFE (all->sets, set, next) {
+    LL_FOREACH_SAFE (all->sets, set, next)
         leftover_free(set);
-    }
     free(all);
 }
 

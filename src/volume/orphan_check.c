@@ -27,8 +27,8 @@ struct unjournaled_request orphan_check_request(const cJSON *pod)
 static bool changes_image(const cJSON *pod, const cJSON *admitted, const char *list)
 {
     int i = 0;
-    JSON_EACH (container, json_path(admitted, "spec", list, NULL)) {
-        const cJSON *before = cJSON_GetArrayItem(json_path(pod, "spec", list, NULL), i++);
+    JSON_EACH (container, json_get(admitted, "spec", list)) {
+        const cJSON *before = cJSON_GetArrayItem(json_get(pod, "spec", list), i++);
         if (!str_equal(json_str(container, "image"), json_str(before, "image")))
             return true;
     }

@@ -12,7 +12,7 @@ static const char *suffix_of(const cJSON *object, const cJSON *set)
 {
     CLEANUP_FREE char *prefix = xasprintf("%s-", kube_object_name(set));
     const char *name = kube_object_name(object);
-    if (!name || !str_starts_with(name, prefix) || strchr(name + strlen(prefix), '-') ||
+    if (!str_starts_with(name, prefix) || strchr(name + strlen(prefix), '-') ||
         kube_object_is_deleting(object) ||
         !step_is_contained(json_get(set, "spec", "selector", "matchLabels"),
                            json_get(object, "metadata", "labels")))
@@ -28,9 +28,8 @@ static bool has_original_pod(const cJSON *backup, const cJSON *pods, bool must_b
             continue;
         /* The backup of a very large StatefulSet lists no pods. A pod then counts as original if it is not
          * newer than the backup. */
-        if (before
-                ? str_equal(json_path_str(before, kube_object_name(pod), "uid", NULL), kube_object_uid(pod))
-                : kube_object_created_us(pod) <= kube_object_created_us(backup))
+        if (before ? str_equal(json_str(before, kube_object_name(pod), "uid"), kube_object_uid(pod))
+                   : kube_object_created_us(pod) <= kube_object_created_us(backup))
             return true;
     }
     return false;

@@ -3,6 +3,8 @@
 
 #include "base/time_text.h"
 #include "kube/object.h"
+#include "kube/status.h"
+#include "volume/replicas.h"
 
 #include <inttypes.h>
 
@@ -13,19 +15,18 @@
 enum { OUTDATED_MAX = 3 };
 
 /* The pod's ordinal minus spec.ordinals.start. A name without an ordinal is above every partition. */
-static int64_t index_of(const struct pods_settled_input *wish, const cJSON *pod)
+static int64_t index_of(const struct pods_settled_input *input, const cJSON *pod)
 {
     const char *dash = strrchr(kube_object_name(pod), '-');
     if (!dash || !dash[1] || dash[1 + strspn(dash + 1, "0123456789")] != '\0')
         return INT64_MAX;
-    int64_t start = json_int64_or(json_get(wish->set, "spec", "ordinals"), "start", 0);
-    return strtoll(dash + 1, NULL, 10) - start;
+    return strtoll(dash + 1, NULL, 10) - replicas_first_ordinal(input->set);
 }
 
-static bool runs_another(const struct pods_settled_input *wish, const cJSON *pod)
+static bool runs_another(const struct pods_settled_input *input, const cJSON *pod)
 {
-    return wish->revision && index_of(wish, pod) >= wish->partition &&
-           !str_equal(kube_object_label(pod, KUBE_REVISION_LABEL), wish->revision);
+    return input->revision && index_of(input, pod) >= input->partition &&
+           !str_equal(kube_object_label(pod, KUBE_REVISION_LABEL), input->revision);
 }
 
 char *pods_too_young_phrase(const cJSON *pod, int64_t now_us)
@@ -37,35 +38,34 @@ char *pods_too_young_phrase(const cJSON *pod, int64_t now_us)
 }
 
 /* Why this pod is not settled, or NULL. */
-static char *pod_phrase(const struct pods_settled_input *wish, const cJSON *pod)
+static char *pod_phrase(const struct pods_settled_input *input, const cJSON *pod)
 {
     const char *name = kube_object_name(pod);
     if (kube_object_is_deleting(pod))
         return xasprintf("%s is terminating", name);
     const char *carries = kube_object_label(pod, KUBE_REVISION_LABEL);
-    if (runs_another(wish, pod))
-        return xasprintf("%s runs %s, not %s: wait for the rollout to finish", name,
-                         carries ? carries : "no revision", wish->revision);
-    if (!wish->allows_unready && !kube_object_condition_is_true(pod, "Ready"))
+    if (runs_another(input, pod))
+        return xasprintf("%s runs %s, not %s: wait for the rollout to finish", name, carries ?: "no revision",
+                         input->revision);
+    if (!input->allows_unready && !kube_object_condition_is_true(pod, "Ready"))
         return xasprintf("%s is not ready", name);
-    return pods_too_young_phrase(pod, wish->now_us);
+    return pods_too_young_phrase(pod, input->now_us);
 }
 
-char *pods_unsettled_phrase(const struct pods_settled_input *wish)
+char *pods_unsettled_phrase(const struct pods_settled_input *input)
 {
-    const char *uid = kube_object_uid(wish->set);
-    const char *kind = json_str(wish->set, "kind");
-    int64_t generation = kube_object_generation(wish->set);
-    if (json_int64_or(json_get(wish->set, "status"), "observedGeneration", 0) < generation)
+    const char *uid = kube_object_uid(input->set);
+    const char *kind = json_str(input->set, "kind");
+    if (!kube_status_is_current(input->set))
         return xasprintf("the controller has not observed the latest generation of the %s yet",
-                         kind ? kind : "set");
-    int64_t wanted = json_int64_or(json_get(wish->set, "spec"), "replicas", 1);
+                         kind ?: "set");
+    int64_t wanted = replicas_of(input->set);
     int64_t there = 0;
-    JSON_EACH (pod, wish->pods) {
+    JSON_EACH (pod, input->pods) {
         if (!kube_object_name(pod) || !kube_object_is_controlled_by(pod, uid))
             continue;
         there++;
-        char *phrase = pod_phrase(wish, pod);
+        char *phrase = pod_phrase(input, pod);
         if (phrase)
             return phrase;
     }

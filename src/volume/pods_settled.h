@@ -16,7 +16,7 @@ struct pods_settled_input {
 };
 
 /* NULL if the pods are settled, else what to wait for. The caller frees it. */
-char *pods_unsettled_phrase(const struct pods_settled_input *wish);
+char *pods_unsettled_phrase(const struct pods_settled_input *input);
 /* NULL if the garbage collector surely knows the pod, else what to wait for. The caller frees it. */
 char *pods_too_young_phrase(const cJSON *pod, int64_t now_us);
 /* Whether a pod list requested at asked_us (boot clock) is too old to delete the owner. The garbage collector

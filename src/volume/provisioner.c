@@ -9,10 +9,7 @@ bool provisioner_never_expands(const char *provisioner)
     static const char *const known[] = {"rancher.io/local-path",    "local-path-provisioner",
                                         "k8s.io/minikube-hostpath", "docker.io/hostpath",
                                         "microk8s.io/hostpath",     "nfs-subdir-external-provisioner"};
-    for (size_t i = 0; provisioner && i < ARRAY_SIZE(known); i++)
-        if (str_ends_with(provisioner, known[i]))
-            return true;
-    return false;
+    return ANY(end, known, ARRAY_SIZE(known), str_ends_with(provisioner, *end));
 }
 
 char *provisioner_warning(const cJSON *claim)

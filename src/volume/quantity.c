@@ -120,12 +120,12 @@ static bool decimal_nano(const struct parts *parts, nano *ret)
 {
     size_t count = parts->whole_length + parts->fraction_length;
     int64_t shift = NANO_DIGITS + parts->exponent - (int64_t)parts->fraction_length;
-    int64_t backup = shift < 0 ? (int64_t)count + shift : (int64_t)count;
+    int64_t kept = shift < 0 ? (int64_t)count + shift : (int64_t)count;
     nano value = 0;
     bool rest = false;
     for (size_t i = 0; i < count; i++) {
         unsigned digit = (unsigned)(digit_of(parts, i) - '0');
-        if ((int64_t)i >= backup)
+        if ((int64_t)i >= kept)
             rest = rest || digit != 0;
         else if (ckd_mul(&value, value, (nano)10) || ckd_add(&value, value, (nano)digit))
             return false;
@@ -211,6 +211,12 @@ int quantity_read(const cJSON *node, struct quantity *ret, char **ret_text, stru
     size_t length;
     const char *begin = without_blanks(*ret_text, &length);
     return quantity_parse(begin, length, ret, err);
+}
+
+bool quantity_of(const cJSON *node, struct quantity *ret)
+{
+    CLEANUP_FREE char *text = NULL;
+    return node && quantity_read(node, ret, &text, NULL) == 0;
 }
 
 /* --- comparing and printing ----------------------------------------------------------------------------- */
@@ -302,7 +308,7 @@ static char *echo_decimal(const struct quantity *quantity)
     const char *suffix =
         quantity->format == QUANTITY_EXPONENT ? NULL : suffix_text(QUANTITY_DECIMAL, exponent);
     if (suffix || exponent == 0)
-        return xasprintf("%s%s%s", sign, digits, suffix ? suffix : "");
+        return xasprintf("%s%s%s", sign, digits, suffix ?: "");
     return xasprintf("%s%se%d", sign, digits, exponent);
 }
 

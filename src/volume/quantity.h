@@ -22,6 +22,8 @@ int quantity_parse(const char *text, size_t length, struct quantity *ret, struct
 /* Parses a JSON string or number as the API server does, ignoring surrounding spaces. *ret_text is the
  * original spelling, which the caller frees. It is set on failure too, unless the value has another type. */
 int quantity_read(const cJSON *node, struct quantity *ret, char **ret_text, struct error **err);
+/* The same without the text. False for NULL, or what is no size. */
+bool quantity_of(const cJSON *node, struct quantity *ret);
 
 /* Less than 0, 0, or greater than 0. */
 int quantity_compare(const struct quantity *a, const struct quantity *b);

@@ -15,9 +15,14 @@ int64_t replicas_of(const cJSON *set)
     return json_int64_or(json_get(set, "spec"), "replicas", 1);
 }
 
+int64_t replicas_first_ordinal(const cJSON *set)
+{
+    return json_int64_or(json_get(set, "spec", "ordinals"), "start", 0);
+}
+
 bool replicas_include(const cJSON *set, int64_t ordinal)
 {
-    int64_t start = json_int64_or(json_get(set, "spec", "ordinals"), "start", 0);
+    int64_t start = replicas_first_ordinal(set);
     return ordinal >= start && ordinal - start < replicas_of(set);
 }
 
@@ -28,7 +33,7 @@ static const cJSON *managers_of(const cJSON *set)
 
 static bool owns(const cJSON *entry, const char *field)
 {
-    return json_path(entry, "fieldsV1", "f:spec", field, NULL) != NULL;
+    return json_get(entry, "fieldsV1", "f:spec", field) != NULL;
 }
 
 static bool owns_last_applied(const cJSON *entry)

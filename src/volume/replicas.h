@@ -8,6 +8,8 @@
 #include "base/json.h"
 
 int64_t replicas_of(const cJSON *set);
+/* spec.ordinals.start */
+int64_t replicas_first_ordinal(const cJSON *set);
 bool replicas_include(const cJSON *set, int64_t ordinal);
 
 /* Describes that risk. NULL if the manifest provably has the live replicas. `set` needs its managedFields.

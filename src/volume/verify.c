@@ -32,16 +32,17 @@ char *verify_compare(const cJSON *pod_snapshot, const cJSON *pods)
     CLEANUP_BUF struct buf others = BUF_INIT(TEXT_MAX);
     JSON_EACH (pod, pods) {
         const char *name = kube_object_name(pod);
-        const cJSON *seen = name ? json_get(pod_snapshot, name) : NULL;
-        if (seen && !str_equal(json_str(seen, "uid"), kube_object_uid(pod)))
+        const cJSON *seen = json_get(pod_snapshot, name);
+        if (!seen)
+            continue;
+        if (!str_equal(json_str(seen, "uid"), kube_object_uid(pod)))
             buf_addf(&others, "; %s was recreated meanwhile", name);
-        else if (seen && restarts_of(pod) != json_int64_or(seen, "restarts", 0))
+        else if (restarts_of(pod) != json_int64_or(seen, "restarts", 0))
             buf_addf(&others, "; a container of %s restarted meanwhile", name);
-        else if (seen)
+        else
             same++;
     }
-    const cJSON *seen = NULL;
-    cJSON_ArrayForEach (seen, pod_snapshot)
+    JSON_EACH (seen, pod_snapshot)
         if (!kube_object_find(pods, seen->string))
             buf_addf(&others, "; %s is gone", seen->string);
     return pod_snapshot && others.length == 0

@@ -6,6 +6,7 @@
 
 #include "base/json_make.h"
 #include "base/time_text.h"
+#include "kube/status.h"
 #include "volume/finalizers.h"
 #include "volume/loss.h"
 #include "volume/outdated.h"
@@ -21,9 +22,8 @@ enum { NOTED_TEXT_MAX = 512 };
  * those changes too. */
 static bool is_changed_meanwhile(const cJSON *backup, const cJSON *set)
 {
-    const char *noted = kube_object_annotation(backup, BACKUP_RETURN);
     CLEANUP_FREE char *text = backup_changes_text(backup, set);
-    return !str_equal(text, noted ? noted : "");
+    return !str_equal(text, kube_object_annotation(backup, BACKUP_RETURN) ?: "");
 }
 
 static bool owns_pods_or_claims(const struct converge *converge, const char *uid)
@@ -228,14 +228,10 @@ void choose_deleted(struct converge *converge)
 static void drop_gone_owners(cJSON *body, const cJSON *gone_owners)
 {
     cJSON *owners = json_get(body, "metadata", "ownerReferences");
-    JSON_EACH (gone, gone_owners) {
-        cJSON *owner = owners ? owners->child : NULL;
-        while (owner) {
-            cJSON *next = owner->next;
-            if (cJSON_IsString(gone) && str_equal(json_str(owner, "uid"), gone->valuestring))
-                cJSON_Delete(cJSON_DetachItemViaPointer(owners, owner));
-            owner = next;
-        }
+    for (cJSON *owner = json_first(owners), *next = NULL; owner; owner = next) {
+        next = owner->next;
+        if (json_has_str(gone_owners, json_str(owner, "uid")))
+            json_delete(cJSON_DetachItemViaPointer(owners, owner));
     }
     if (owners && !owners->child)
         json_remove(json_get(body, "metadata"), "ownerReferences");
@@ -291,37 +287,39 @@ void delete_backup_applied(struct converge *converge, int64_t)
         converge_read_again(converge);
 }
 
+/* A patch of the live StatefulSet. Takes ownership of body. */
+static struct step_request *patch_set(struct converge *converge, enum step_kind kind, const char *result,
+                                      cJSON *body)
+{
+    struct step_request *request =
+        converge_step(converge, kind, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
+                      xasprintf("StatefulSet %s: %s", converge->name, result));
+    request->body = body;
+    return request;
+}
+
 struct step_request *restore_template_step(struct converge *converge)
 {
-    struct step_request *request = converge_step(
-        converge, STEP_RESTORE_TEMPLATE, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
-        xasprintf("StatefulSet %s: pod template and partition restored", converge->name));
-    request->body = recreate_second(converge->snapshot->set, converge->backup, converge->snapshot->revisions);
-    return request;
+    return patch_set(
+        converge, STEP_RESTORE_TEMPLATE, "pod template and partition restored",
+        recreate_second(converge->snapshot->set, converge->backup, converge->snapshot->revisions));
 }
 
 struct step_request *restore_managers_step(struct converge *converge)
 {
-    struct step_request *request = converge_step(
-        converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
-        xasprintf("StatefulSet %s: managedFields restored", converge->name));
-    request->body = recreate_managers(converge->backup);
-    return request;
+    return patch_set(converge, STEP_RESTORE_MANAGERS, "managedFields restored",
+                     recreate_managers(converge->backup));
 }
 
 struct step_request *clean_step(struct converge *converge)
 {
-    struct step_request *request = converge_step(
-        converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->snapshot->set,
-        xasprintf("StatefulSet %s: step annotation removed", converge->name));
-    request->body = recreate_clean(converge->snapshot->set);
-    return request;
+    return patch_set(converge, STEP_RESTORE_MANAGERS, "step annotation removed",
+                     recreate_clean(converge->snapshot->set));
 }
 
 static bool is_seen(const cJSON *set)
 {
-    return json_int64_or(json_get(set, "status"), "observedGeneration", 0) >= kube_object_generation(set) &&
-           json_str(set, "status", "updateRevision");
+    return kube_status_is_current(set) && json_str(set, "status", "updateRevision");
 }
 
 /* A pod from before the delete that still exists and that the new StatefulSet has not adopted, or NULL. */
@@ -329,8 +327,7 @@ static const cJSON *find_unadopted_pod(const struct converge *converge)
 {
     const char *uid = kube_object_uid(converge->snapshot->set);
     JSON_EACH (pod, converge->snapshot->pods) {
-        const char *name = kube_object_name(pod);
-        const cJSON *before = name ? json_get(converge->deletion.pods, name) : NULL;
+        const cJSON *before = json_get(converge->deletion.pods, kube_object_name(pod));
         if (before && !kube_object_is_deleting(pod) &&
             str_equal(json_str(before, "uid"), kube_object_uid(pod)) &&
             !kube_object_is_controlled_by(pod, uid))
@@ -384,11 +381,11 @@ static char *lagging_text(const struct converge *converge)
     const struct volume_items *lagging = &converge->decision.lagging;
     const char *first = NULL;
     int others = 0;
-    EACH (item, lagging->items, lagging->count) {
-        if (!json_get(converge->expansion.refused, item->name))
+    EACH (claim, lagging->items, lagging->count) {
+        if (!json_get(converge->expansion.refused, claim->name))
             continue;
         others += first != NULL;
-        first = first ? first : item->name;
+        first = first ?: claim->name;
     }
     if (!first)
         return NULL;
@@ -520,11 +517,10 @@ void choose_after(struct converge *converge)
     CLEANUP_JSON cJSON *begun = backup_recreation(converge->backup);
     recreate_raise_sizes(begun, converge->snapshot->set);
     const struct volume_decision *decision = converge_decide(converge, begun);
-    if (decision->outcome == VOLUME_NOTHING) {
+    if (decision->outcome == VOLUME_NOTHING)
         choose_completing(converge);
-    } else if (decision->outcome == VOLUME_GROW || decision->outcome == VOLUME_NOT_BOUND) {
+    else if (decision->outcome == VOLUME_GROW || decision->outcome == VOLUME_NOT_BOUND)
         start_over(converge);
-    } else {
+    else
         discard_backup(converge, ERROR_FAILED, volume_decision_text(decision));
-    }
 }

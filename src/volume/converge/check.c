@@ -45,8 +45,8 @@ static char *expand_command(const struct converge *converge)
     const struct volume_items *grown = &converge->decision.grown;
     struct buf text = BUF_INIT(SIZE_MAX);
     buf_addf(&text, "neosetctl resize expand sts/%s -n %s", converge->name, converge->namespace);
-    EACH (item, grown->items, grown->count)
-        buf_addf(&text, " --size %s=%s", item->name, item->to);
+    EACH (template, grown->items, grown->count)
+        buf_addf(&text, " --size %s=%s", template->name, template->to);
     return buf_take(&text);
 }
 

@@ -5,6 +5,7 @@
 #include "volume/converge/internal.h"
 
 #include "kube/response.h"
+#include "kube/spec_lists.h"
 #include "volume/converge/claim_dry_run.h"
 #include "volume/survey.h"
 
@@ -92,9 +93,8 @@ static void take_rejected_dry_run(struct converge *converge, enum claim_check_ve
         converge->has_written ? "PVCs already patched keep their new request" : "nothing was written";
     converge_end(converge, code,
                  xasprintf("%sPVC %s cannot be expanded from %s to %s: %s: %s (%s)%s", converge->subject,
-                           claim->name, claim->from ? claim->from : "none", claim->to,
-                           claim_check_text(verdict), words, written,
-                           exceeds_quota ? quota_advice(converge) : ""));
+                           claim->name, claim->from ?: "none", claim->to, claim_check_text(verdict), words,
+                           written, exceeds_quota ? quota_advice(converge) : ""));
 }
 
 /* The snapshot and the decision are unchanged, so the other checks of choose_expansion() wait for the last
@@ -140,8 +140,7 @@ char *claim_sizes_before(const struct converge *converge, const struct volume_it
     const cJSON *live = converge->snapshot->set;
     CLEANUP_JSON cJSON *set = json_copy(converge->options.goal.names_claims ? converge->desired : live);
     for (size_t i = claims->count; i-- > 0;) {
-        const cJSON *template =
-            kube_object_find(json_get(set, "spec", "volumeClaimTemplates"), claims->items[i].template);
+        const cJSON *template = kube_object_find(kube_claim_templates(set), claims->items[i].template);
         cJSON *requests = json_get(template, "spec", "resources", "requests");
         const cJSON *capacity =
             volume_capacity(kube_object_find(converge->snapshot->claims, claims->items[i].name));
@@ -154,7 +153,7 @@ char *claim_sizes_before(const struct converge *converge, const struct volume_it
 
 static void note_patched(struct converge *converge, const char *claim, const char *uid)
 {
-    json_set_str(converge->expansion.patched, claim, uid ? uid : "");
+    json_set_str(converge->expansion.patched, claim, uid ?: "");
 }
 
 /* Whether this run patched the PVC and another client then changed its request. Patching it again would start
@@ -162,13 +161,13 @@ static void note_patched(struct converge *converge, const char *claim, const cha
 static bool is_contested(const struct converge *converge, const struct volume_item *claim)
 {
     const char *raised = json_str(converge->expansion.patched, claim->name);
-    return raised && str_equal(raised, claim->uid ? claim->uid : "");
+    return raised && str_equal(raised, claim->uid ?: "");
 }
 
 static char *contested_text(const struct volume_item *claim)
 {
     return xasprintf("this resize requested %s, and another client then changed the request to %s", claim->to,
-                     claim->from ? claim->from : "none");
+                     claim->from ?: "none");
 }
 
 const struct volume_item *find_contested(const struct converge *converge)
@@ -188,10 +187,10 @@ void refuse_contested(struct converge *converge, const struct volume_item *claim
 struct step_request *expand_step(struct converge *converge)
 {
     const struct volume_item *claim = claim_now(converge);
-    struct step_request *request = converge_step(
-        converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
-        kube_object_find(converge->snapshot->claims, claim->name),
-        xasprintf("PVC %s: %s -> %s", claim->name, claim->from ? claim->from : "none", claim->to));
+    struct step_request *request =
+        converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
+                      kube_object_find(converge->snapshot->claims, claim->name),
+                      xasprintf("PVC %s: %s -> %s", claim->name, claim->from ?: "none", claim->to));
     free(request->fingerprint);
     request->fingerprint = xasprintf("grow %s", claim->to);
     request->body = growth_patch(claim->to);
@@ -205,7 +204,7 @@ void expand_applied(struct converge *converge, int64_t)
     const struct volume_item *claim = claim_now(converge);
     converge->expansion.patch_count++;
     note_patched(converge, claim->name, claim->uid);
-    const char *class = claim->class ? claim->class : "";
+    const char *class = claim->class ?: "";
     if (!json_get(converge->claim_wait.responded, class)) {
         await_first_response(converge, claim->name, class);
         converge_read_again(converge);
@@ -226,8 +225,8 @@ void expand_rejected(struct converge *converge, const char *words)
     converge_end(converge, ERROR_FAILED,
                  xasprintf("%sPVC %s cannot be expanded from %s to %s although its dry run passed: %s. "
                            "%sPVCs already patched keep their new request. %sFix the cause%s",
-                           converge->subject, claim->name, claim->from ? claim->from : "none", claim->to,
-                           words, causes, unchanged, converge_rerun_text(converge)));
+                           converge->subject, claim->name, claim->from ?: "none", claim->to, words, causes,
+                           unchanged, converge_rerun_text(converge)));
 }
 
 /* --- CATCH_UP ------------------------------------------------------------------------------------------- */
@@ -236,7 +235,7 @@ void expand_rejected(struct converge *converge, const char *words)
 static const struct volume_item *find_lagging(const struct converge *converge)
 {
     const struct volume_items *lagging = &converge->decision.lagging;
-    return FIND(item, lagging->items, lagging->count, !json_get(converge->expansion.refused, item->name));
+    return FIND(claim, lagging->items, lagging->count, !json_get(converge->expansion.refused, claim->name));
 }
 
 /* Whether another client has changed the request again. The PVC is then skipped, and reported at the end. */
@@ -266,11 +265,10 @@ struct step_request *catch_up_step(struct converge *converge)
 {
     const struct volume_item *claim = find_lagging(converge);
     ENSURE(claim);
-    struct step_request *request =
-        converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
-                      kube_object_find(converge->snapshot->claims, claim->name),
-                      xasprintf("PVC %s, smaller than its template: %s -> %s", claim->name,
-                                claim->from ? claim->from : "none", claim->to));
+    struct step_request *request = converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
+                                                 kube_object_find(converge->snapshot->claims, claim->name),
+                                                 xasprintf("PVC %s, smaller than its template: %s -> %s",
+                                                           claim->name, claim->from ?: "none", claim->to));
     request->body = growth_patch(claim->to);
     return request;
 }

@@ -4,6 +4,7 @@
  * unfinished delete from arriving late. */
 #include "volume/converge/internal.h"
 
+#include "kube/manifest.h"
 #include "volume/verify.h"
 
 /* --- BACK_UP -------------------------------------------------------------------------------------------- */
@@ -31,11 +32,9 @@ struct step_request *back_up_step(struct converge *converge)
     backup_put_claims(request->body, converge->own_claims);
     const char *service = json_str(converge->checks.manifest, "spec", "serviceName");
     if (service && converge->snapshot->service == SERVICE_EXISTS)
-        json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), BACKUP_SERVICE,
-                     service);
+        kube_set_annotation(request->body, BACKUP_SERVICE, service);
     if (converge->mode.is_declared)
-        json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), BACKUP_FOR_SIZES,
-                     converge->sizes);
+        kube_set_annotation(request->body, BACKUP_FOR_SIZES, converge->sizes);
     return request;
 }
 

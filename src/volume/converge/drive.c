@@ -13,15 +13,9 @@
 
 static void take_turn(struct drive *drive);
 
-/* The drive must not be used after this, because the callback may free it. */
-static void end(struct drive *drive, enum error_code code, const char *sentence)
+void drive_end(struct drive *drive, enum error_code code, const char *sentence)
 {
     drive->options.ended(drive->options.context, code, sentence);
-}
-
-void drive_failed_to_read(struct drive *drive, enum error_code code, const char *sentence)
-{
-    end(drive, code, sentence);
 }
 
 static void look_now(void *context)
@@ -95,7 +89,7 @@ static void take_read_action(struct drive *drive, int64_t wait_us, const char *p
         phrase = follow_server_error(drive);
     if ((options->looks && !options->looks(options->context, phrase)) ||
         (options->manager && !manager_may_reconcile(options->manager)))
-        end(drive, ERROR_CANCELLED, phrase ? phrase : "stopped");
+        drive_end(drive, ERROR_CANCELLED, phrase ?: "stopped");
     else
         look_after(drive, wait_us);
 }
@@ -314,7 +308,7 @@ static void take_turn(struct drive *drive)
             take_step(drive, turn.step);
         return;
     case CONVERGE_NEXT_END:
-        end(drive, turn.code, turn.phrase);
+        drive_end(drive, turn.code, turn.phrase);
     }
 }
 
@@ -368,8 +362,7 @@ void drive_free(struct drive *drive)
     if (!drive)
         return;
     env_timer_cancel(drive->options.env, &drive->timer);
-    if (drive->call)
-        kube_call_cancel(drive->options.client, &drive->call);
+    kube_call_cancel(drive->options.client, &drive->call);
     kube_list_cancel(&drive->list);
     kube_owners_cancel(&drive->owners);
     unjournaled_free(drive->unjournaled);

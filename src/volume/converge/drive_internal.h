@@ -59,7 +59,7 @@ struct drive {
     bool delays_stop; /* for gateway_delay_stop() */
 };
 
-/* drive_read.c. Ends by calling drive_saw() or drive_failed_to_read(). */
+/* drive_read.c. Ends by calling drive_saw() or drive_end(). */
 void drive_read(struct drive *drive);
 void drive_forget_snapshot(struct drive *drive);
 void drive_forget_survey(struct drive *drive);
@@ -74,4 +74,5 @@ const char *drive_scope_selector(const struct drive *drive, enum snapshot_part p
 
 /* drive.c */
 void drive_saw(struct drive *drive);
-void drive_failed_to_read(struct drive *drive, enum error_code code, const char *sentence);
+/* The drive must not be used after this, because the callback may free it. */
+void drive_end(struct drive *drive, enum error_code code, const char *sentence);

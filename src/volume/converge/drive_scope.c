@@ -6,6 +6,7 @@
  * PVC is the StatefulSet's (decide/ownership.h), it lists everything for the rest of the run. */
 #include "volume/converge/drive_internal.h"
 
+#include "kube/spec_lists.h"
 #include "volume/backup.h"
 #include "volume/decide/ownership.h"
 #include "volume/deploy/sizes.h"
@@ -32,7 +33,7 @@ bool drive_scope_take_set(struct drive *drive)
 static bool may_share_names(const struct drive *drive, const cJSON *set)
 {
     const char *name = drive->options.converge.name;
-    JSON_EACH (template, json_get(set, "spec", "volumeClaimTemplates")) {
+    JSON_EACH (template, kube_claim_templates(set)) {
         CLEANUP_FREE char *stem = xasprintf("%s-%s", kube_object_name(template) ?: "", name);
         for (const char *dash = strchr(stem, '-'); dash; dash = strchr(dash + 1, '-'))
             if (!str_equal(dash + 1, name) &&
@@ -82,7 +83,7 @@ const char *drive_scope_selector(const struct drive *drive, enum snapshot_part p
     if (drive->lists_all)
         return NULL;
     if (part == SNAPSHOT_BACKUPS)
-        return drive->backup_selector ? drive->backup_selector : BACKUP_LABEL;
+        return drive->backup_selector ?: BACKUP_LABEL;
     return part == SNAPSHOT_REVISIONS || part == SNAPSHOT_PODS || part == SNAPSHOT_CLAIMS ? drive->selector
                                                                                           : NULL;
 }

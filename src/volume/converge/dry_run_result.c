@@ -20,24 +20,11 @@ const char *check_text(enum check_verdict verdict)
 /* Kubernetes 1.36 and older reject the spec as a whole; 1.37 names each field. */
 static bool is_immutable(const struct kube_cause *cause)
 {
-    static const char *const fields[] = {"spec.selector", "spec.serviceName", "spec.podManagementPolicy",
-                                         "spec.volumeClaimTemplates"};
     if (str_equal(cause->reason, "FieldValueForbidden"))
         return str_equal(cause->field, "spec");
-    if (!str_equal(cause->reason, "FieldValueInvalid"))
-        return false;
-    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        if (str_equal(cause->field, fields[i]))
-            return true;
-    return false;
-}
-
-static bool any_cause(const struct kube_answer *answer, bool (*is_it)(const struct kube_cause *cause))
-{
-    for (size_t i = 0; i < answer->cause_count; i++)
-        if (is_it(&answer->causes[i]))
-            return true;
-    return false;
+    return str_equal(cause->reason, "FieldValueInvalid") &&
+           IS_ONE_OF(cause->field, "spec.selector", "spec.serviceName", "spec.podManagementPolicy",
+                     "spec.volumeClaimTemplates");
 }
 
 static bool is_manager_conflict(const struct kube_cause *cause)
@@ -54,11 +41,13 @@ static enum check_verdict judge_refusal(const struct kube_answer *answer)
     case 404:
         return CHECK_CONFLICT;
     case 409:
-        return any_cause(answer, is_manager_conflict) ? CHECK_MANAGERS : CHECK_CONFLICT;
+        return ANY(cause, answer->causes, answer->cause_count, is_manager_conflict(cause)) ? CHECK_MANAGERS
+                                                                                           : CHECK_CONFLICT;
     case 422:
         if (kube_answer_has_cause_field(answer, "metadata.uid"))
             return CHECK_ANOTHER;
-        return any_cause(answer, is_immutable) ? CHECK_OTHER_IMMUTABLE : CHECK_BAD_MANIFEST;
+        return ANY(cause, answer->causes, answer->cause_count, is_immutable(cause)) ? CHECK_OTHER_IMMUTABLE
+                                                                                    : CHECK_BAD_MANIFEST;
     case 500:
         return kube_answer_is_unreadable(answer) ? CHECK_UNREADABLE : CHECK_LATER;
     default:
@@ -67,16 +56,11 @@ static enum check_verdict judge_refusal(const struct kube_answer *answer)
     }
 }
 
-static enum check_verdict judge(const struct kube_answer *answer)
+enum check_verdict check_apply(const struct kube_answer *answer)
 {
     if (answer->outcome == KUBE_OK)
         return answer->body ? CHECK_PASSED : CHECK_LATER;
     return answer->outcome == KUBE_REFUSED ? judge_refusal(answer) : CHECK_LATER;
-}
-
-enum check_verdict check_apply(const struct kube_answer *answer)
-{
-    return judge(answer);
 }
 
 /* A full quota on the number of StatefulSets rejects the dry-run create. The real create passes (measured),
@@ -92,7 +76,7 @@ static bool is_count_quota(const struct kube_answer *answer)
 enum check_verdict check_create(const struct kube_answer *answer)
 {
     bool exists = answer->outcome == KUBE_REFUSED && str_equal(answer->reason, "AlreadyExists");
-    return exists || is_count_quota(answer) ? CHECK_PASSED : judge(answer);
+    return exists || is_count_quota(answer) ? CHECK_PASSED : check_apply(answer);
 }
 
 /* A naming rule may reject the temporary name. That says nothing about the real one, and only leaves the
@@ -104,12 +88,12 @@ enum check_verdict check_clock(const struct kube_answer *answer)
         return CHECK_PASSED;
     if (answer->outcome == KUBE_REFUSED && answer->http == 409)
         return CHECK_TAKEN;
-    return judge(answer);
+    return check_apply(answer);
 }
 
 enum check_verdict check_delete(const struct kube_answer *answer, const char *uid)
 {
-    enum check_verdict verdict = judge(answer);
+    enum check_verdict verdict = check_apply(answer);
     if (verdict != CHECK_PASSED)
         return verdict;
     if (!str_equal(json_str(answer->body, "kind"), "StatefulSet") ||
@@ -123,10 +107,7 @@ char *check_fields(const struct kube_answer *answer)
     struct buf text = BUF_INIT(FIELDS_MAX);
     for (size_t i = 0; i < answer->cause_count; i++) {
         const char *field = answer->causes[i].field;
-        bool again = !field || !*field;
-        for (size_t k = 0; k < i && !again; k++)
-            again = str_equal(answer->causes[k].field, field);
-        if (!again)
+        if (field && *field && !ANY(earlier, answer->causes, i, str_equal(earlier->field, field)))
             buf_addf(&text, "%s%s", text.length > 0 ? ", " : "", field);
     }
     return buf_take(&text);

@@ -9,6 +9,7 @@
 
 #include "control/preconditions.h"
 #include "kube/response.h"
+#include "volume/replicas.h"
 
 #include <inttypes.h>
 
@@ -39,9 +40,9 @@ const char *permission_name(const struct converge *converge)
 static cJSON *body_of(const struct converge *converge)
 {
     const char *method = permissions[converge->checks.permission].method;
-    if (strcmp(method, "POST") == 0)
+    if (str_equal(method, "POST"))
         return backup_object(converge->checks.manifest);
-    if (strcmp(method, "DELETE") == 0)
+    if (str_equal(method, "DELETE"))
         return preconditions_orphan_delete(converge->checks.uid, converge->checks.version, true);
     return json_new_object();
 }
@@ -53,21 +54,20 @@ static char *name_of(const struct converge *converge, enum kube_resource resourc
         return xstrdup(converge->name);
     if (resource == KUBE_REVISION)
         return backup_name(converge->checks.manifest);
-    int64_t start = json_int64_or(json_get(converge->checks.manifest, "spec", "ordinals"), "start", 0);
-    return xasprintf("%s-%" PRId64, converge->name, start);
+    return xasprintf("%s-%" PRId64, converge->name, replicas_first_ordinal(converge->checks.manifest));
 }
 
 struct unjournaled_request check_rbac_request(struct converge *converge)
 {
     const char *method = permissions[converge->checks.permission].method;
     enum kube_resource resource = permissions[converge->checks.permission].resource;
-    bool is_patch = strcmp(method, "PATCH") == 0;
+    bool is_patch = str_equal(method, "PATCH");
     CLEANUP_FREE char *name = name_of(converge, resource);
     struct unjournaled_request request =
-        converge_dry_run(converge, method, strcmp(method, "POST") == 0 ? NULL : name,
+        converge_dry_run(converge, method, str_equal(method, "POST") ? NULL : name,
                          is_patch ? KUBE_MERGE : KUBE_JSON, body_of(converge));
     request.resource = resource;
-    if (strcmp(method, "DELETE") == 0)
+    if (str_equal(method, "DELETE"))
         request.kind = UNJOURNALED_DRY_DELETE;
     return request;
 }

@@ -5,6 +5,7 @@
 #include "volume/converge/internal.h"
 
 #include "kube/container_status.h"
+#include "volume/replicas.h"
 
 /* How long a pod that is not Ready is given: the expansion may be what makes it Ready. */
 #define HEAL_US (180 * US_PER_S)
@@ -33,11 +34,9 @@ struct readiness {
 
 static bool is_failing(const struct converge *converge, const cJSON *pod)
 {
-    JSON_EACH (container, json_get(pod, "status", "containerStatuses")) {
-        const char *reason = kube_container_waiting_reason(container);
-        if (reason && str_ends_with(reason, "BackOff"))
+    JSON_EACH (container, json_get(pod, "status", "containerStatuses"))
+        if (str_ends_with(kube_container_waiting_reason(container), "BackOff"))
             return true;
-    }
     int64_t since_us = kube_object_created_us(pod);
     const char *since = json_str(kube_object_condition(pod, "Ready"), "lastTransitionTime");
     if (since)
@@ -63,7 +62,7 @@ static struct readiness read_readiness(const struct converge *converge)
         if (!str_equal(kube_object_label(pod, KUBE_REVISION_LABEL), revision))
             found.outdated = pod;
     }
-    found.lacks_pods = ready < json_int64_or(json_get(set, "spec"), "replicas", 1);
+    found.lacks_pods = ready < replicas_of(set);
     return found;
 }
 

@@ -4,15 +4,13 @@
 #include "base/json_make.h"
 #include "control/step.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "volume/backup.h"
 #include "volume/quantity.h"
+#include "volume/replicas.h"
+#include "volume/survey.h"
 
 enum { SIZES_MAX = 1 << 16 };
-
-static cJSON *templates_of(const cJSON *set)
-{
-    return json_get(set, "spec", "volumeClaimTemplates");
-}
 
 static const char *name_of(const cJSON *template)
 {
@@ -21,18 +19,12 @@ static const char *name_of(const cJSON *template)
 
 static const cJSON *find_template(const cJSON *set, const char *name)
 {
-    return JSON_FIND(template, templates_of(set), name && str_equal(name_of(template), name));
-}
-
-/* A size may be a bare number. */
-static const cJSON *size_node(const cJSON *template)
-{
-    return json_get(template, "spec", "resources", "requests", "storage");
+    return JSON_FIND(template, kube_claim_templates(set), name && str_equal(name_of(template), name));
 }
 
 const char *recreate_size(const cJSON *template)
 {
-    const cJSON *node = size_node(template);
+    const cJSON *node = volume_request(template);
     return cJSON_IsString(node) ? node->valuestring : NULL;
 }
 
@@ -45,17 +37,14 @@ static void put_size(cJSON *template, const cJSON *size)
 static bool is_larger(const cJSON *size, const cJSON *than)
 {
     struct quantity a, b;
-    CLEANUP_FREE char *a_text = NULL;
-    CLEANUP_FREE char *b_text = NULL;
-    return quantity_read(size, &a, &a_text, NULL) == 0 &&
-           (!than || (quantity_read(than, &b, &b_text, NULL) == 0 && quantity_compare(&a, &b) > 0));
+    return quantity_of(size, &a) && (!than || (quantity_of(than, &b) && quantity_compare(&a, &b) > 0));
 }
 
 static void take_sizes(cJSON *set, const cJSON *declared, bool only_larger)
 {
-    JSON_EACH_MUTABLE (template, templates_of(set)) {
-        const cJSON *size = size_node(find_template(declared, name_of(template)));
-        if (size && (!only_larger || is_larger(size, size_node(template))))
+    JSON_EACH_MUTABLE (template, kube_claim_templates(set)) {
+        const cJSON *size = volume_request(find_template(declared, name_of(template)));
+        if (size && (!only_larger || is_larger(size, volume_request(template))))
             put_size(template, size);
     }
 }
@@ -70,11 +59,11 @@ void recreate_hold_back(cJSON *set, const cJSON *live)
     cJSON *spec = json_get(set, "spec"), *policy = json_get(spec, "persistentVolumeClaimRetentionPolicy");
     const cJSON *live_spec = json_get(live, "spec");
     recreate_put_sizes(set, live);
-    int64_t replicas = json_int64_or(live_spec, "replicas", 1);
+    int64_t replicas = replicas_of(live);
     if (json_int64_or(spec, "replicas", 0) > replicas)
         json_set_item(spec, "replicas", json_new_int64(replicas));
-    int64_t start = json_int64_or(json_get(live_spec, "ordinals"), "start", 0);
-    if (spec && json_int64_or(json_get(spec, "ordinals"), "start", 0) != start) {
+    int64_t start = replicas_first_ordinal(live);
+    if (spec && replicas_first_ordinal(set) != start) {
         json_remove(spec, "ordinals");
         json_add_int64(json_add_object(spec, "ordinals"), "start", start);
     }
@@ -98,14 +87,11 @@ bool recreate_has_sizes(const cJSON *set, const cJSON *declared)
 char *recreate_sizes_text(const cJSON *set)
 {
     struct buf text = BUF_INIT(SIZES_MAX);
-    JSON_EACH (template, templates_of(set)) {
-        const cJSON *node = size_node(template);
+    JSON_EACH (template, kube_claim_templates(set)) {
+        const cJSON *node = volume_request(template);
         CLEANUP_FREE char *number = node && !cJSON_IsString(node) ? json_print(node) : NULL;
-        const char *size = recreate_size(template);
-        buf_addf(&text, "%s%s=%s", text.length > 0 ? "," : "", name_of(template) ? name_of(template) : "?",
-                 size     ? size
-                 : number ? number
-                          : "?");
+        const char *size = recreate_size(template) ?: number ?: "?";
+        buf_addf(&text, "%s%s=%s", text.length > 0 ? "," : "", name_of(template) ?: "?", size);
     }
     return quantity_restore_units(buf_take(&text));
 }
@@ -127,7 +113,7 @@ bool recreate_take_sizes(cJSON *set, const char *text)
         put_size(template, node);
         count++;
     }
-    return count > 0 && count == cJSON_GetArraySize(templates_of(set));
+    return count > 0 && count == cJSON_GetArraySize(kube_claim_templates(set));
 }
 
 cJSON *recreate_swapped(const cJSON *desired, const cJSON *live)
@@ -140,7 +126,8 @@ cJSON *recreate_swapped(const cJSON *desired, const cJSON *live)
     json_remove(metadata, "resourceVersion");
     json_set_str(metadata, "uid", kube_object_uid(live));
     json_set_str(metadata, "namespace", kube_object_namespace(live));
-    json_set_item(json_ensure_object(swapped, "spec"), "volumeClaimTemplates", json_copy(templates_of(live)));
+    json_set_item(json_ensure_object(swapped, "spec"), "volumeClaimTemplates",
+                  json_copy(kube_claim_templates(live)));
     return swapped;
 }
 
@@ -299,8 +286,8 @@ char *recreate_changed_fields(const cJSON *desired, const cJSON *live)
         {"selector", NULL}, {"serviceName", ""}, {"podManagementPolicy", "OrderedReady"}};
     CLEANUP_BUF struct buf text = BUF_INIT(256);
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
-        const cJSON *node = json_path(desired, "spec", fields[i][0], NULL);
-        const cJSON *was = json_path(live, "spec", fields[i][0], NULL);
+        const cJSON *node = json_get(desired, "spec", fields[i][0]);
+        const cJSON *was = json_get(live, "spec", fields[i][0]);
         bool was_default = !was || (cJSON_IsString(was) && str_equal(was->valuestring, fields[i][1]));
         if (node && !cJSON_IsNull(node) ? !json_equal(node, was) : !was_default)
             buf_addf(&text, "%sspec.%s", text.length > 0 ? ", " : "", fields[i][0]);

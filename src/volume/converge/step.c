@@ -44,7 +44,7 @@ static struct step_request *operation_request(const struct converge *converge, e
     request->operation_namespace = xstrdup(converge->namespace);
     request->operation_name = xstrdup(converge->name);
     request->operation_detail = operation_detail(converge);
-    request->come_from = xstrdup(converge->from ? converge->from : "");
+    request->come_from = xstrdup(converge->from ?: "");
     struct converge_goal goal = converge->options.goal;
     goal.sizes = converge->sizes;
     request->go_to = converge_goal_text(&goal);
@@ -66,8 +66,8 @@ struct step_request *converge_step(const struct converge *converge, enum step_ki
     const char *fingerprint = converge_stage(converge)->fingerprint;
     PRE(fingerprint);
     struct step_request *request = operation_request(converge, kind, resource, name);
-    request->uid = xstrdup_or_null(object ? kube_object_uid(object) : NULL);
-    request->version = xstrdup_or_null(object ? kube_object_version(object) : NULL);
+    request->uid = xstrdup_or_null(kube_object_uid(object));
+    request->version = xstrdup_or_null(kube_object_version(object));
     request->fingerprint = xstrdup(fingerprint);
     request->reason = quantity_restore_units(reason);
     return request;
@@ -131,7 +131,7 @@ static void take_not_sent(struct converge *converge, const struct converge_outco
     else
         converge_end(converge, ERROR_UNREACHABLE,
                      xasprintf("%scannot send the request: %s", converge->subject,
-                               outcome->summary ? outcome->summary : "the API server cannot be reached"));
+                               outcome->summary ?: "the API server cannot be reached"));
 }
 
 void converge_take_outcome(struct converge *converge, const struct converge_outcome *outcome)

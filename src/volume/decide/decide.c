@@ -37,7 +37,7 @@ static void add_identity(const struct volume_decision *decision, struct volume_i
         item->problem = xstrdup("the name is missing");
     }
     if (!decision->namespace) {
-        struct volume_item *item = volume_items_add(bad, decision->name ? decision->name : "StatefulSet");
+        struct volume_item *item = volume_items_add(bad, decision->name ?: "StatefulSet");
         item->field = xstrdup("metadata.namespace");
         item->problem = xstrdup("the namespace is missing: it is needed to find the PVCs");
     }
@@ -89,7 +89,7 @@ static void add_resized(const struct deciding *deciding, int direction, struct v
         const struct volume_template *live = &deciding->live.items[i],
                                      *declared = &deciding->declared.items[i];
         int order = quantity_compare(&declared->size, &live->size);
-        if ((order > 0) - (order < 0) != direction)
+        if (COMPARE(order, 0) != direction)
             continue;
         struct volume_item *item = volume_items_add(items, declared->name);
         item->from = xstrdup(live->text);
@@ -104,9 +104,9 @@ static bool is_shrink(const struct deciding *deciding)
     CLEANUP_VOLUME_ITEMS struct volume_items smaller = {0};
     add_resized(deciding, -1, &smaller);
     bool recoverable = smaller.count > 0;
-    for (size_t i = 0; i < smaller.count && recoverable; i++)
+    EACH (template, smaller.items, smaller.count)
         recoverable =
-            volume_claims_are_all_below(deciding->input, smaller.items[i].name, &smaller.items[i].to_size);
+            recoverable && volume_claims_are_all_below(deciding->input, template->name, &template->to_size);
     deciding->decision->recoverable = recoverable;
     return refuse(deciding->decision, VOLUME_SHRINK, &smaller);
 }
@@ -241,7 +241,7 @@ void volume_decide(const struct volume_input *input, struct volume_decision *ret
 {
     struct volume_input own = *input;
     struct deciding deciding = begin(&own, ret);
-    const cJSON *set = input->live ? input->live : input->desired;
+    const cJSON *set = input->live ?: input->desired;
     CLEANUP_JSON cJSON *claims = volume_own_claims(set, input->claims, input->pods, &ret->skipped);
     own.claims = claims;
     volume_find_unprotected(set, input->claims, claims, &ret->unprotected);

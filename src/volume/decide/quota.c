@@ -29,9 +29,11 @@ static bool is_in_scope(const cJSON *quota, const struct volume_item *claim)
     JSON_EACH (scope, json_get(quota, "spec", "scopes"))
         if (!matches_scope(claim, scope->valuestring, "Exists", NULL))
             return false;
-    return !JSON_ANY(scope, json_get(quota, "spec", "scopeSelector", "matchExpressions"),
-                     !matches_scope(claim, json_str(scope, "scopeName"), json_str(scope, "operator"),
-                                    json_get(scope, "values")));
+    JSON_EACH (scope, json_get(quota, "spec", "scopeSelector", "matchExpressions"))
+        if (!matches_scope(claim, json_str(scope, "scopeName"), json_str(scope, "operator"),
+                           json_get(scope, "values")))
+            return false;
+    return true;
 }
 
 /* The total added storage of the quota's PVCs of one StorageClass, or of all if class is NULL. */
@@ -48,13 +50,6 @@ static struct quantity growth_of_class(const cJSON *quota, const struct volume_i
     return sum;
 }
 
-static bool read(const cJSON *status, const char *part, const char *name, struct quantity *ret)
-{
-    CLEANUP_FREE char *text = NULL;
-    const cJSON *node = json_get(status, part, name);
-    return node && quantity_read(node, ret, &text, NULL) == 0;
-}
-
 /* To two decimals. What is left is rounded down and what is needed up, so the two never read the same. */
 static double gibibytes(const struct quantity *size, bool rounds_up)
 {
@@ -67,8 +62,8 @@ static void look_at(const cJSON *quota, const char *name, const struct quantity 
 {
     struct quantity hard, used;
     const cJSON *status = json_get(quota, "status");
-    if (needed->nano == 0 || !read(status, "hard", name, &hard) || !read(status, "used", name, &used) ||
-        hard.negative || used.negative)
+    if (needed->nano == 0 || !quantity_of(json_get(status, "hard", name), &hard) ||
+        !quantity_of(json_get(status, "used", name), &used) || hard.negative || used.negative)
         return;
     struct quantity left = hard;
     left.nano = hard.nano > used.nano ? hard.nano - used.nano : 0;
@@ -81,7 +76,7 @@ static void look_at(const cJSON *quota, const char *name, const struct quantity 
 
 char *quota_shortage(const cJSON *quotas, const struct volume_items *claims)
 {
-    struct buf text = BUF_INIT(TEXT_MAX);
+    CLEANUP_BUF struct buf text = BUF_INIT(TEXT_MAX);
     JSON_EACH (quota, quotas) {
         if (!kube_object_name(quota))
             continue;
@@ -95,8 +90,5 @@ char *quota_shortage(const cJSON *quotas, const struct volume_items *claims)
             look_at(quota, name, &needed, &text);
         }
     }
-    if (text.length > 0)
-        return buf_take(&text);
-    buf_done(&text);
-    return NULL;
+    return text.length > 0 ? buf_take(&text) : NULL;
 }

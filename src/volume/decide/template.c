@@ -2,6 +2,7 @@
 #include "volume/decide/internal.h"
 
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 
 #include <stdio.h>
 
@@ -29,7 +30,7 @@ static char *read_size(const cJSON *node, struct volume_template *template)
     return NULL;
 }
 
-static bool is_there_before(const struct volume_templates *templates, const char *name)
+static bool has_template(const struct volume_templates *templates, const char *name)
 {
     return ANY(template, templates->items, templates->count, str_equal(template->name, name));
 }
@@ -44,7 +45,7 @@ static void read_template(const cJSON *node, size_t place, bool declared, struct
         add_bad(bad, declared, name, "metadata.name", NULL, xasprintf("%sthe name is missing", whose));
         return;
     }
-    if (is_there_before(ret, template.name))
+    if (has_template(ret, template.name))
         add_bad(bad, declared, template.name, "metadata.name", template.name,
                 xasprintf("%sthe template name is used twice", whose));
     CLEANUP_FREE char *problem =
@@ -58,10 +59,9 @@ void volume_templates_read(const cJSON *set, bool declared, struct volume_templa
                            struct volume_items *bad)
 {
     *ret = (struct volume_templates){0};
-    const cJSON *list = json_get(set, "spec", "volumeClaimTemplates");
+    const cJSON *list = kube_claim_templates(set);
     if (list && !cJSON_IsArray(list) && !cJSON_IsNull(list)) {
-        const char *name = kube_object_name(set);
-        add_bad(bad, declared, name ? name : "", "spec.volumeClaimTemplates", NULL,
+        add_bad(bad, declared, kube_object_name(set) ?: "", "spec.volumeClaimTemplates", NULL,
                 xstrdup("must be a list"));
         return;
     }
@@ -81,9 +81,9 @@ void volume_templates_done(struct volume_templates *templates)
 static void add_missing(const struct volume_templates *of, const struct volume_templates *in,
                         const char *problem, struct volume_items *changed)
 {
-    EACH (item, of->items, of->count)
-        if (!is_there_before(in, item->name))
-            volume_items_add(changed, item->name)->problem = xstrdup(problem);
+    EACH (template, of->items, of->count)
+        if (!has_template(in, template->name))
+            volume_items_add(changed, template->name)->problem = xstrdup(problem);
 }
 
 /* The name of the next template of `of`, from *place on, that `in` has too, or NULL. */
@@ -92,7 +92,7 @@ static const char *next_common(const struct volume_templates *of, const struct v
 {
     while (*place < of->count) {
         const char *name = of->items[(*place)++].name;
-        if (is_there_before(in, name))
+        if (has_template(in, name))
             return name;
     }
     return NULL;
@@ -120,22 +120,14 @@ static const char *const pointers[] = {"spec.selector", "spec.dataSource", "spec
 static const char *const plain_texts[] = {"spec.volumeName", "metadata.namespace", "metadata.generateName",
                                           NULL};
 
-static bool is_one_of(const char *path, const char *const *paths)
-{
-    for (; *paths; paths++)
-        if (strcmp(path, *paths) == 0)
-            return true;
-    return false;
-}
-
 /* The value as the API server compares it: NULL if it is equivalent to absent. */
 static const cJSON *meaning(const cJSON *value, const char *path)
 {
     if (!value || cJSON_IsNull(value))
         return NULL;
     if ((cJSON_IsObject(value) || cJSON_IsArray(value)) && !value->child)
-        return is_one_of(path, pointers) ? value : NULL;
-    if (cJSON_IsString(value) && !*value->valuestring && is_one_of(path, plain_texts))
+        return str_is_listed(path, pointers) ? value : NULL;
+    if (cJSON_IsString(value) && !*value->valuestring && str_is_listed(path, plain_texts))
         return NULL;
     if (strcmp(path, "spec.volumeMode") == 0 && str_equal(value->valuestring, "Filesystem"))
         return NULL;
@@ -150,9 +142,7 @@ static bool is_quantity(const char *path)
 static bool is_same_quantity(const cJSON *a, const cJSON *b)
 {
     struct quantity left, right;
-    CLEANUP_FREE char *left_text = NULL, *right_text = NULL;
-    return quantity_read(a, &left, &left_text, NULL) == 0 &&
-           quantity_read(b, &right, &right_text, NULL) == 0 && quantity_compare(&left, &right) == 0;
+    return quantity_of(a, &left) && quantity_of(b, &right) && quantity_compare(&left, &right) == 0;
 }
 
 static char *value_text(const cJSON *value)
@@ -168,7 +158,7 @@ static void compare_members(const cJSON *live, const cJSON *declared, const char
 static void compare_values(const cJSON *live, const cJSON *declared, const char *path, const char *template,
                            struct volume_items *changed)
 {
-    if (is_one_of(path, echoes))
+    if (str_is_listed(path, echoes))
         return;
     live = meaning(live, path);
     declared = meaning(declared, path);
@@ -176,7 +166,7 @@ static void compare_values(const cJSON *live, const cJSON *declared, const char 
         return;
     /* If only one side has a map, report each member instead of the whole map. */
     bool has_members = (!live || cJSON_IsObject(live)) && (!declared || cJSON_IsObject(declared));
-    if (has_members && ((live && declared) || !is_one_of(path, pointers))) {
+    if (has_members && ((live && declared) || !str_is_listed(path, pointers))) {
         compare_members(live, declared, path, template, changed);
         return;
     }

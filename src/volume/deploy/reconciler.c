@@ -157,7 +157,9 @@ static int64_t next_run_us(const struct sized_set *set, enum sizes_next next)
     int64_t poll_us = now_us + MAX(POLL_MIN_US, MIN((now_us - since_us) / 4, POLL_MAX_US));
     if (next == SIZES_NEXT_NOW || set->is_due)
         return now_us;
-    return next == SIZES_NEXT_QUIET ? quiet_us : quiet_us > now_us ? MIN(poll_us, quiet_us) : poll_us;
+    if (next == SIZES_NEXT_QUIET)
+        return quiet_us;
+    return quiet_us > now_us ? MIN(poll_us, quiet_us) : poll_us;
 }
 
 static void run_ended(void *context, enum error_code code, const char *sentence)
@@ -245,9 +247,8 @@ static void take_change(struct sized_set *set, const cJSON *object)
     set->is_withdrawn |= set->sizes && !sizes;
     str_replace(&set->sizes, sizes);
     set->changed_us = env_boot_us(reconciler->services->env);
-    set->quiet_us = reconciler->options.quiet_us >= 0 ? reconciler->options.quiet_us
-                    : is_helms                        ? HELM_QUIET_US
-                                                      : QUIET_US;
+    int64_t default_us = is_helms ? HELM_QUIET_US : QUIET_US;
+    set->quiet_us = reconciler->options.quiet_us >= 0 ? reconciler->options.quiet_us : default_us;
     enqueue(set);
 }
 
@@ -421,12 +422,7 @@ static const char *trouble(void *context)
 static void reconciler_free(void *context)
 {
     struct sizes_reconciler *reconciler = context;
-    struct sized_set *set = reconciler->sets;
-    HASH_CLEAR(hh, reconciler->sets);
-    for (struct sized_set *next = NULL; set; set = next) {
-        next = set->hh.next;
-        set_free(set);
-    }
+    FREE_TABLE(reconciler->sets, set_free);
     kube_watch_stop(reconciler->watch);
     loop_free(reconciler->loop);
     free(reconciler->watch_problem);

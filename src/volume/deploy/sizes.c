@@ -3,7 +3,9 @@
 
 #include "base/json_make.h"
 #include "journal/history.h"
+#include "kube/manifest.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "volume/converge/recreate.h"
 #include "volume/earlier.h"
 #include "volume/finalizers.h"
@@ -23,11 +25,6 @@ static char *trimmed(char *text)
     return text + strspn(text, SPACES);
 }
 
-static const cJSON *templates_of(const cJSON *set)
-{
-    return json_get(set, "spec", "volumeClaimTemplates");
-}
-
 /* Adds one TEMPLATE=SIZE to `declared`. Returns what is wrong with it, or NULL. An error never quotes the
  * annotation, which may hold anything. */
 static const char *add_entry(const cJSON *set, char *entry, cJSON *declared)
@@ -37,7 +34,7 @@ static const char *add_entry(const cJSON *set, char *entry, cJSON *declared)
         return "is not TEMPLATE=SIZE";
     *size++ = '\0';
     const char *name = trimmed(entry);
-    const cJSON *template = kube_object_find(templates_of(set), name);
+    const cJSON *template = kube_object_find(kube_claim_templates(set), name);
     if (!template)
         return "names none of the volumeClaimTemplates";
     if (kube_object_find(declared, name))
@@ -55,7 +52,7 @@ static const char *add_entry(const cJSON *set, char *entry, cJSON *declared)
     CLEANUP_FREE char *stored = quantity_echo(size);
     json_append_item(declared,
                      json_make("{metadata: {name: %s}, spec: {resources: {requests: {storage: %s}}}}", name,
-                               stored ? stored : size));
+                               stored ?: size));
     return NULL;
 }
 
@@ -66,17 +63,17 @@ int sizes_read(const cJSON *set, cJSON **ret_declared, struct error **err)
     char *rest = *trimmed(text) ? text : NULL;
     for (int place = 1; rest; place++) {
         const char *problem = add_entry(set, strsep(&rest, ","), templates);
-        const char *example = kube_object_name(cJSON_GetArrayItem(templates_of(set), 0));
+        const char *example = kube_object_name(cJSON_GetArrayItem(kube_claim_templates(set), 0));
         if (problem)
             return error_set(err, ERROR_INVALID,
                              "entry %d of the annotation " SIZES_ANNOTATION
                              " %s, so no PVC is expanded. Write it like %s=20Gi, with commas between claim "
                              "templates",
-                             place, problem, example ? example : "data");
+                             place, problem, example ?: "data");
     }
     for (cJSON *item = templates->child, *next = NULL; item; item = next) {
         next = item->next;
-        const cJSON *live = kube_object_find(templates_of(set), kube_object_name(item));
+        const cJSON *live = kube_object_find(kube_claim_templates(set), kube_object_name(item));
         if (volume_size_compare(volume_request(item), volume_request(live)) < 0)
             json_delete(cJSON_DetachItemViaPointer(templates, item));
     }
@@ -103,7 +100,7 @@ bool sizes_are_below(const cJSON *set, const char *before)
         CLEANUP_JSON cJSON *entry = earlier_sizes_latest(strsep(&rest, ","));
         const cJSON *size = entry->child;
         const cJSON *request =
-            size ? volume_request(kube_object_find(templates_of(set), size->string)) : NULL;
+            size ? volume_request(kube_object_find(kube_claim_templates(set), size->string)) : NULL;
         int order = request ? volume_size_compare(request, size) : 0;
         if (order < 0)
             json_set_str(lowered, size->string, size->valuestring);
@@ -158,15 +155,14 @@ void sizes_describe(const cJSON *set, cJSON *detail)
 
 void sizes_remember(cJSON *set, const cJSON *live)
 {
-    JSON_EACH (old, templates_of(live)) {
-        const cJSON *new = kube_object_find(templates_of(set), kube_object_name(old));
+    JSON_EACH (old, kube_claim_templates(live)) {
+        const cJSON *new = kube_object_find(kube_claim_templates(set), kube_object_name(old));
         if (volume_size_compare(volume_request(new), volume_request(old)) <= 0)
             continue;
         const char *earlier = kube_object_annotation(set, SIZES_EARLIER_ANNOTATION);
         CLEANUP_FREE char *text =
             earlier_sizes_add(earlier, kube_object_name(old), volume_size_text(volume_request(old)));
-        json_set_str(json_ensure_object(json_get(set, "metadata"), "annotations"), SIZES_EARLIER_ANNOTATION,
-                     text);
+        kube_set_annotation(set, SIZES_EARLIER_ANNOTATION, text);
     }
 }
 

@@ -6,6 +6,9 @@
 
 enum type { TEXT, COUNT, MAP, LIST, TEXTS /* a list of strings */, LABELS /* a map of strings */ };
 
+static const char *const type_texts[] = {[TEXT] = "a string", [COUNT] = "a whole number", [MAP] = "a map",
+                                         [LIST] = "a list",   [TEXTS] = "a list",         [LABELS] = "a map"};
+
 struct field {
     const char *path; /* keys separated by '.' */
     enum type type;
@@ -43,9 +46,8 @@ static const struct field of_template[] = {
 static const cJSON *find(const cJSON *tree, const char *path)
 {
     CLEANUP_FREE char *words = xstrdup(path);
-    char *rest = NULL;
-    for (char *word = strtok_r(words, ".", &rest); word && tree; word = strtok_r(NULL, ".", &rest))
-        tree = json_get(tree, word);
+    for (char *rest = words; rest;)
+        tree = json_get(tree, strsep(&rest, "."));
     return tree;
 }
 
@@ -67,14 +69,6 @@ static bool is_of_type(const cJSON *node, enum type type)
     UNREACHABLE();
 }
 
-static const char *type_text(enum type type)
-{
-    return type == TEXT                    ? "a string"
-           : type == COUNT                 ? "a whole number"
-           : type == LIST || type == TEXTS ? "a list"
-                                           : "a map";
-}
-
 static const char *kind_text(const cJSON *node)
 {
     return cJSON_IsString(node)   ? "a string"
@@ -89,7 +83,7 @@ static int refuse(const char *whose, const char *path, const cJSON *node, enum t
 {
     bool is_unquoted = type == TEXT && (cJSON_IsNumber(node) || cJSON_IsBool(node) || cJSON_IsRaw(node));
     return error_set(err, ERROR_INVALID, "%s: %s is %s, where %s is expected%s", whose, path, kind_text(node),
-                     type_text(type), is_unquoted ? ": quote it" : "");
+                     type_texts[type], is_unquoted ? ": quote it" : "");
 }
 
 static int check_members(const char *whose, const char *path, const cJSON *node, struct error **err)
@@ -107,19 +101,20 @@ static int check_members(const char *whose, const char *path, const cJSON *node,
 static int check(const char *whose, const cJSON *tree, const struct field *fields, size_t count,
                  struct error **err)
 {
-    int r = cJSON_IsObject(tree)
-                ? 0
-                : error_set(err, ERROR_INVALID, "%s is %s, where a map is expected", whose, kind_text(tree));
-    for (size_t i = 0; r == 0 && i < count; i++) {
-        const cJSON *node = find(tree, fields[i].path);
+    if (!cJSON_IsObject(tree))
+        return error_set(err, ERROR_INVALID, "%s is %s, where a map is expected", whose, kind_text(tree));
+    EACH (field, fields, count) {
+        const cJSON *node = find(tree, field->path);
         if (!node || cJSON_IsNull(node))
             continue;
-        if (!is_of_type(node, fields[i].type))
-            r = refuse(whose, fields[i].path, node, fields[i].type, err);
-        else if (fields[i].type == TEXTS || fields[i].type == LABELS)
-            r = check_members(whose, fields[i].path, node, err);
+        if (!is_of_type(node, field->type))
+            return refuse(whose, field->path, node, field->type, err);
+        int r =
+            field->type == TEXTS || field->type == LABELS ? check_members(whose, field->path, node, err) : 0;
+        if (r < 0)
+            return r;
     }
-    return r;
+    return 0;
 }
 
 int declared_check_set(const char *name, const cJSON *set, struct error **err)

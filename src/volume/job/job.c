@@ -187,7 +187,7 @@ static cJSON *make_container(const struct volume_job *job, const char *declared)
                      " readinessProbe: {exec: {command: [sh, -c, 'exit 1']}, initialDelaySeconds: 31536000},"
                      " livenessProbe: {exec: {command: [sh, -c, 'exit 0']}, initialDelaySeconds: 31536000},"
                      " volumeMounts: [{name: tmp, mountPath: /tmp}]}",
-                     VOLUME_JOB_CONTAINER, job->image ? job->image : VOLUME_JOB_IMAGE, volume_script_text(),
+                     VOLUME_JOB_CONTAINER, job->image ?: VOLUME_JOB_IMAGE, volume_script_text(),
                      job->namespace, declared);
 }
 
