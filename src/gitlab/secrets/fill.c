@@ -26,11 +26,8 @@ __attribute__((format(printf, 3, 4))) static void report(struct secrets_fill *fi
 {
     if (fill->reason)
         return;
-    va_list args;
-    va_start(args, format);
     fill->reason = reason;
-    fill->message = xvasprintf(format, args);
-    va_end(args);
+    fill->message = FORMAT_ARGUMENTS(format);
 }
 
 /* --- keys and units --- */
@@ -40,7 +37,7 @@ static const char *find(const struct secrets_fill *fill, const char *secret, con
 {
     const char *own = json_str(fill->target, "name");
     const cJSON *value = !secret || str_equal(secret, own) ? json_get(fill->data, key) : NULL;
-    value = value ?: json_path(fill->live, secret ?: own, "data", key, NULL);
+    value = value ?: json_get(fill->live, secret ?: own, "data", key);
     if (!value)
         return NULL;
     return cJSON_IsString(value) ? value->valuestring : "";
@@ -394,9 +391,9 @@ void secrets_fill_run(struct secrets_fill *fill)
     fill->data = json_new_object();
     fill->units = cJSON_IsArray(fill->recorded) ? json_copy(fill->recorded) : json_new_array();
     JSON_EACH (generator, json_get(fill->target, "generators"))
-        for (size_t i = 0; i < ARRAY_SIZE(generators); i++)
-            if (str_equal(json_str(generator, "type"), generators[i].type))
-                generators[i].run(fill, generator);
+        EACH (known, generators, ARRAY_SIZE(generators))
+            if (str_equal(json_str(generator, "type"), known->type))
+                known->run(fill, generator);
     if (!may_write(fill)) {
         json_delete(fill->data);
         fill->data = json_new_object();

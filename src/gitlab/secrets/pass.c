@@ -13,6 +13,7 @@
 #include "journal/history.h"
 #include "kube/list.h"
 #include "kube/object.h"
+#include "kube/status.h"
 
 #define READ_TIMEOUT_US (10 * US_PER_S)
 #define OPERATION "secrets"
@@ -141,7 +142,7 @@ static void end_operation(const struct secrets_pass *pass, const char *outcome, 
 static cJSON *operation_detail(const cJSON *resource)
 {
     int64_t generation = kube_object_generation(resource);
-    if (generation <= 0 || json_int64_or(json_get(resource, "status"), "observedGeneration", 0) >= generation)
+    if (generation <= 0 || kube_observed_generation(resource) >= generation)
         return NULL;
     struct change *change = change_observe(&(struct change_observer){0}, resource, false, 0);
     cJSON *detail = change_describe_whole(change);

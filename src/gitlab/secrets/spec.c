@@ -79,7 +79,7 @@ static int check_rails_fields(const cJSON *generator, struct error **err)
 static int check_generator(const cJSON *generator, struct error **err)
 {
     const char *type = json_str(generator, "type");
-    if ((IS_ONE_OF(type, "random", "bytes")) && !json_int64_or(generator, "length", 0))
+    if (IS_ONE_OF(type, "random", "bytes") && !json_int64_or(generator, "length", 0))
         return error_set(err, ERROR_INVALID, "length is required");
     if (!str_equal(type, "random") && str_equal(json_str(generator, "wrap"), "jsonArray"))
         return error_set(err, ERROR_INVALID, "wrap is allowed only with type random");
@@ -113,11 +113,10 @@ static int check_authority(const cJSON *authority, struct error **err)
 
 static cJSON *ensure_target(cJSON *targets, const char *name, const char *type)
 {
-    cJSON *target = NULL;
-    cJSON_ArrayForEach (target, targets)
+    JSON_EACH_MUTABLE (target, targets)
         if (str_equal(json_str(target, "name"), name))
             return target;
-    target = json_make("{name: %s, type: %s, generators: []}", name, type ?: "Opaque");
+    cJSON *target = json_make("{name: %s, type: %s, generators: []}", name, type ?: "Opaque");
     json_append_item(targets, target);
     return target;
 }

@@ -354,7 +354,7 @@ static int refresh(struct archive *archive, const char *helm_version, struct err
                          "versions: %s. Choose one of them, or add " CHART_NAME "-%s.tgz to HELM_CHARTS.",
                          archive->version.text, versions, archive->version.text);
     }
-    uint64_t given_stamp = stamp_of(env, bundled ? bundled : settings->keyring);
+    uint64_t given_stamp = stamp_of(env, bundled ?: settings->keyring);
     bool has_outcome = archive->path || (archive->failure && env_boot_us(env) < archive->retry_us);
     if (!has_outcome || given_stamp != archive->given_stamp ||
         written_stamp(archive) != archive->written_stamp) {
@@ -409,9 +409,8 @@ static bool is_idle(const struct archive *archive, const struct chart_versions *
 {
     const struct chart_shared *shared = archive->archives->shared;
     int64_t now_us = env_boot_us(shared->env);
-    EACH (item, running->items, running->count)
-        if (semver_compare(item, &archive->version) == 0)
-            return false;
+    if (chart_versions_has(running, &archive->version))
+        return false;
     return !archive->attempt && archive->readers == 0 && now_us >= archive->retry_us &&
            now_us - archive->used_us > shared->settings.cache_ttl_us;
 }
@@ -427,8 +426,8 @@ void archives_evict(struct archives *archives, const struct chart_versions *runn
     struct chart_versions on_disk = {0};
     (void)chart_directory_list(env, archives->copies, &on_disk, NULL);
     (void)chart_directory_list(env, settings->pull ? settings->cache_directory : NULL, &on_disk, NULL);
-    EACH (item, on_disk.items, on_disk.count)
-        archives_get(archives, item);
+    EACH (version, on_disk.items, on_disk.count)
+        archives_get(archives, version);
     chart_versions_done(&on_disk);
     for (struct archive **link = &archives->list; *link;) {
         if (!is_idle(*link, running)) {

@@ -134,7 +134,7 @@ static bool deliver_listing(struct charts_call *call)
         message = xasprintf("Cannot read the bundled charts: %s. Check HELM_CHARTS.", error_text(err));
     }
     listing.reason = reasons[listing.state];
-    listing.message = message ? message : "Listed the bundled chart versions.";
+    listing.message = message ?: "Listed the bundled chart versions.";
     call->listed(call->context, &listing);
     chart_versions_done(&obtainable);
     return true;
@@ -252,10 +252,8 @@ void charts_free(struct charts *charts)
 {
     if (!charts)
         return;
-    struct charts_call *call;
-    struct charts_call *next;
-    DL_FOREACH_SAFE (charts->calls, call, next)
-        free_call(call);
+    while (charts->calls)
+        free_call(charts->calls);
     helm_free(charts->archives.helm);
     downloads_free(charts->repository.downloads);
     chart_close(&charts->shared);

@@ -166,11 +166,7 @@ static const char *find_line(const char *text, const char *prefix)
 /* When Helm crashes, Go prints the cause and then the stack of each goroutine. Only the cause is reported. */
 static char *describe_crash(const char *errors)
 {
-    const char *line = find_line(errors, "fatal error: ");
-    if (!line)
-        line = find_line(errors, "panic: ");
-    if (!line)
-        line = errors;
+    const char *line = find_line(errors, "fatal error: ") ?: find_line(errors, "panic: ") ?: errors;
     CLEANUP_FREE char *cause = xstrndup(line, strcspn(line, "\n"));
     return chart_quote(NULL, cause);
 }
@@ -181,10 +177,10 @@ static char *describe_error(const struct child_result *result)
 {
     const char *head = find_line(result->errors_head, "Error: "),
                *error = find_line(result->errors, "Error: ");
-    const char *start = error ? error : result->errors;
+    const char *start = error ?: result->errors;
     const char *advice = find_line(start, "Use --debug flag");
     CLEANUP_FREE char *text = xstrndup(start, advice ? (size_t)(advice - start) : strlen(start));
-    return chart_quote(head ? head : error ? NULL : result->errors_head, text);
+    return chart_quote(head ?: (error ? NULL : result->errors_head), text);
 }
 
 char *helm_failure(const struct child_result *result)
@@ -194,7 +190,7 @@ char *helm_failure(const struct child_result *result)
     if (result->problem)
         return xasprintf("%s (%s)", result->problem, bounds);
     if (result->exit_code == GO_RUNTIME_EXIT) {
-        CLEANUP_FREE char *cause = describe_crash(result->errors_head ? result->errors_head : result->errors);
+        CLEANUP_FREE char *cause = describe_crash(result->errors_head ?: result->errors);
         return xasprintf("Helm crashed: %s (%s)", cause, bounds);
     }
     CLEANUP_FREE char *errors = describe_error(result);

@@ -22,7 +22,7 @@ static void advance(struct reader *reader)
     if (reader->problem)
         return;
     if (!yaml_parser_parse(&reader->parser, &reader->event))
-        reader->problem = reader->parser.problem ? reader->parser.problem : "not YAML";
+        reader->problem = reader->parser.problem ?: "not YAML";
     yaml_event_type_t type = reader->event.type;
     reader->depth += type == YAML_MAPPING_START_EVENT || type == YAML_SEQUENCE_START_EVENT;
     reader->depth -= type == YAML_MAPPING_END_EVENT || type == YAML_SEQUENCE_END_EVENT;
@@ -72,8 +72,7 @@ static const char *add_entry(struct chart_index *index, const char *version_text
         return NULL;
     if (index->count == CHART_INDEX_VERSIONS_MAX)
         return "more than 10000 versions of the chart";
-    index->entries = xreallocarray(index->entries, index->count + 1, sizeof(*index->entries));
-    index->entries[index->count++] = (struct chart_index_entry){.version = version, .url = xstrdup(url)};
+    APPEND(index->entries, index->count, (struct chart_index_entry){.version = version, .url = xstrdup(url)});
     return NULL;
 }
 

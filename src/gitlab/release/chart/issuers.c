@@ -82,14 +82,13 @@ static bool has_own_certificate(const cJSON *values, const cJSON *defaults, cons
 {
     const cJSON *own = chart_values_get(values, subchart->path);
     CLEANUP_JSON cJSON *secrets = named_secrets(values, subchart);
-    JSON_EACH (item, secrets) {
-        CLEANUP_FREE char *key = xasprintf(SECRET_KEY, item->valuestring);
+    JSON_EACH (secret, secrets) {
+        CLEANUP_FREE char *key = xasprintf(SECRET_KEY, secret->valuestring);
         if (!json_bool_or(defaults, key, false))
             return true;
     }
-    JSON_EACH (item, json_get(own, "deployments"))
-        if (names_issuer(item))
-            return true;
+    if (JSON_ANY(deployment, json_get(own, "deployments"), names_issuer(deployment)))
+        return true;
     return names_issuer(own) || names_issuer(json_get(values, "global"));
 }
 

@@ -71,7 +71,7 @@ int chart_provenance_check(const char *text, size_t length, const struct semver 
         return result;
     CLEANUP_FREE char *file_name = xasprintf(CHART_NAME "-%s.tgz", json_str(metadata, "version"));
     CLEANUP_FREE char *sum = xasprintf("sha256:%s", digest);
-    if (!str_equal(json_path_str(sums, "files", file_name, NULL), sum))
+    if (!str_equal(json_str(sums, "files", file_name), sum))
         return error_set(err, ERROR_REFUSED, "the provenance file does not record the SHA-256 of %s",
                          file_name);
     *ret_file_name = STEAL(file_name);

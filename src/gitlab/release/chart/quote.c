@@ -24,7 +24,7 @@ static bool add_printable(struct buf *line, const char *text)
 char *chart_quote(const char *head, const char *text)
 {
     CLEANUP_BUF struct buf first = BUF_INIT(HEAD_MAX);
-    if (add_printable(&first, head ? head : text) && !head)
+    if (add_printable(&first, head ?: text) && !head)
         return buf_take(&first);
     CLEANUP_BUF struct buf last = BUF_INIT(TAIL_MAX);
     size_t length = strlen(text);

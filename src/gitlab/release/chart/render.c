@@ -76,7 +76,7 @@ static void remove_repeated_items(cJSON *env)
 static void collapse_env(const cJSON *node)
 {
     bool containers = IS_ONE_OF(node->string, "containers", "initContainers");
-    for (const cJSON *child = node->child; child; child = child->next) {
+    JSON_EACH (child, node) {
         cJSON *env = containers ? json_get(child, "env") : NULL;
         if (cJSON_IsArray(env))
             remove_repeated_items(env);
@@ -210,7 +210,7 @@ int chart_render_parse(const char *text, size_t length, const char *namespace, s
         text += section;
         length -= section;
     }
-    const char *version = parser.target_version ? parser.target_version : parser.info_version;
+    const char *version = parser.target_version ?: parser.info_version;
     parser.render->gitlab_version = xstrdup(version ? version + (version[0] == 'v') : "");
     free(parser.source);
     free(parser.target_version);

@@ -53,7 +53,7 @@ int render_file_parse(const struct buf *file, const char *namespace, const char 
     const char *marks = json_str(header, "unstable");
     for (size_t i = 0; marks && marks[i] && i < render->count; i++) {
         CLEANUP_FREE char *index = xasprintf("%zu", i);
-        const cJSON *keys = json_path(header, "generatedKeys", index, NULL);
+        const cJSON *keys = json_get(header, "generatedKeys", index);
         render->objects[i].stability = (enum chart_stability)(marks[i] - '0');
         render->objects[i].generated_keys = keys ? json_copy(keys) : NULL;
     }

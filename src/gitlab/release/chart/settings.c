@@ -9,14 +9,13 @@ static const int64_t default_ttl_us = 1800 * US_PER_S;
 
 static char *read_text(struct env *env, const char *name, const char *fallback)
 {
-    const char *value = env_variable(env, name);
-    return xstrdup_or_null(value ? value : fallback);
+    return xstrdup_or_null(env_variable(env, name) ?: fallback);
 }
 
 /* As for Helm, the credentials end at the last @ before the path. libcurl wants the others encoded. */
 static char *read_url(struct env *env, const char *name, const char *fallback)
 {
-    const char *given = env_variable(env, name), *url = given ? given : fallback;
+    const char *url = env_variable(env, name) ?: fallback;
     if (!url)
         return NULL;
     const char *start = strstr(url, "://");

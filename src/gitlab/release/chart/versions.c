@@ -19,10 +19,7 @@ void chart_versions_add(struct chart_versions *versions, const struct semver *ve
 
 bool chart_versions_has(const struct chart_versions *versions, const struct semver *version)
 {
-    for (size_t i = 0; i < versions->count; i++)
-        if (semver_compare(&versions->items[i], version) == 0)
-            return true;
-    return false;
+    return ANY(listed, versions->items, versions->count, semver_compare(listed, version) == 0);
 }
 
 void chart_versions_add_json(struct chart_versions *versions, const cJSON *array)
@@ -67,7 +64,7 @@ static const struct semver *newest_patch(const struct chart_versions *versions, 
 /* The first version of a minor such as "9.9". minor may be NULL. */
 static bool parse_minor(const char *minor, struct semver *ret)
 {
-    CLEANUP_FREE char *text = xasprintf("%s.0", minor ? minor : "");
+    CLEANUP_FREE char *text = xasprintf("%s.0", minor ?: "");
     return semver_parse(text, ret) && !strpbrk(text, "-+");
 }
 

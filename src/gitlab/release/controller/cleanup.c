@@ -7,16 +7,14 @@
 
 void kinds_add(cJSON *kinds, const struct pass *pass, const struct object_set *set)
 {
-    for (size_t i = 0; i < set->count; i++) {
-        const struct kube_ref *ref = &set->items[i]->ref;
-        if (set->items[i]->role == ROLE_HOOK)
+    EACH_OBJECT (object, set) {
+        const struct kube_ref *ref = &object->ref;
+        if (object->role == ROLE_HOOK)
             continue;
         bool is_elsewhere = ref->namespace && !str_equal(ref->namespace, pass->release->namespace);
         CLEANUP_FREE char *api_version = kube_resource_api_version(ref->resource);
-        CLEANUP_FREE char *entry =
-            xasprintf("%s/%s%s%s", api_version, kube_resource_info(ref->resource)->kind,
-                      is_elsewhere ? "@" : "", is_elsewhere ? ref->namespace : "");
-        strings_add_once(kinds, entry);
+        strings_add_once(kinds, "%s/%s%s%s", api_version, ref_kind(ref), is_elsewhere ? "@" : "",
+                         is_elsewhere ? ref->namespace : "");
     }
 }
 
@@ -77,9 +75,8 @@ static enum progress prune(struct pass *pass, const struct response *object)
         return pass_because(pass, WAITING, "Job %s will be deleted once its migration finishes.", ref->name);
     if (ref->resource == KUBE_STATEFULSET)
         AWAIT(resize_finish_all(pass, ref->namespace));
-    CLEANUP_FREE char *reason =
-        xasprintf("Delete %s %s: chart %s no longer needs it", kube_resource_info(ref->resource)->kind,
-                  ref->name, pass->chart->version);
+    CLEANUP_FREE char *reason = xasprintf("Delete %s %s: chart %s no longer needs it", ref_kind(ref),
+                                          ref->name, pass->chart->version);
     return pass_delete(pass, &(struct write){OPERATION_CLEANUP, ref, live, reason});
 }
 
@@ -97,9 +94,9 @@ static enum progress record_cleanup(struct pass *pass)
 {
     CLEANUP_JSON cJSON *wanted = json_new_array();
     kinds_add(wanted, pass, pass->chart);
-    for (size_t i = 0; i < pass->chart->count; i++)
-        if (pass->chart->items[i]->job_token)
-            json_append_str(wanted, pass->chart->items[i]->job_token);
+    EACH_OBJECT (object, pass->chart)
+        if (object->job_token)
+            json_append_str(wanted, object->job_token);
     CLEANUP_JSON cJSON *fields = json_new_object();
     keep_only(pass, fields, "renderedKinds", wanted);
     keep_only(pass, fields, "finishedJobs", wanted);

@@ -8,11 +8,6 @@
 #include "gitlab/release/plan/workload.h"
 #include "journal/history.h"
 
-static const char *kind_of(const struct kube_ref *ref)
-{
-    return kube_resource_info(ref->resource)->kind;
-}
-
 static size_t count_hooks(const struct object_set *chart)
 {
     size_t count = 0;
@@ -71,7 +66,7 @@ bool hooks_require(struct pass *pass, enum progress progress)
 enum progress hooks_remove_finalizer(struct pass *pass, enum pass_operation operation,
                                      const struct kube_ref *ref, const cJSON *live)
 {
-    CLEANUP_FREE char *reason = xasprintf("Remove the finalizer of hook %s %s", kind_of(ref), ref->name);
+    CLEANUP_FREE char *reason = xasprintf("Remove the finalizer of hook %s %s", ref_kind(ref), ref->name);
     return pass_set_finalizer(pass, &(struct write){operation, ref, live, reason}, RELEASE_HOOK_FINALIZER,
                               false);
 }
@@ -99,7 +94,7 @@ static enum progress release_others(struct pass *pass, const struct hook_run *ru
         if (hook_result(ref->resource, live, env_wall_us(pass->services->env)) == HOOK_RUNNING)
             return pass_because(pass, WAITING,
                                 "Hook %s %s of an earlier spec is still running. Wait for it, or delete it.",
-                                kind_of(ref), ref->name);
+                                ref_kind(ref), ref->name);
         AWAIT(hooks_remove_finalizer(pass, OPERATION_HOOKS, ref, live));
     }
     return DONE;
@@ -116,7 +111,7 @@ static enum progress delete_by_policy(struct pass *pass, const struct hook_run *
             continue;
         AWAIT(pass_get(pass, &hook->ref, &live));
         CLEANUP_FREE char *reason =
-            xasprintf("Delete hook %s %s (%s)", kind_of(&hook->ref), hook->name, policy);
+            xasprintf("Delete hook %s %s (%s)", ref_kind(&hook->ref), hook->name, policy);
         if (is_of_this_run(pass, live, i) && !policy_keeps(hook->ref.resource, live))
             AWAIT(pass_delete(pass, &(struct write){OPERATION_HOOKS, &hook->ref, live, reason}));
     }
@@ -128,7 +123,7 @@ static enum progress delete_by_policy(struct pass *pass, const struct hook_run *
 /* An object of the hook's name exists, and is not of this run. DONE: it stays, and counts as the hook. */
 static enum progress replace_leftover(struct pass *pass, const struct release_object *hook, const cJSON *live)
 {
-    const char *kind = kind_of(&hook->ref);
+    const char *kind = ref_kind(&hook->ref);
     /* An earlier GitLabCore of this name that was deleted by force has left its finalizer on the hook.
      * Nothing else would remove that, and the hook would stay terminating. */
     if (kube_object_is_deleting(live) &&
@@ -153,7 +148,7 @@ static enum progress replace_leftover(struct pass *pass, const struct release_ob
 static enum progress run_hook(struct pass *pass, size_t index, const cJSON *live)
 {
     const struct release_object *hook = pass->chart->items[index];
-    const char *kind = kind_of(&hook->ref);
+    const char *kind = ref_kind(&hook->ref);
     if (!live && hook->ref.resource == KUBE_JOB) {
         CLEANUP_FREE char *selector = xasprintf("job-name=%s", hook->name);
         AWAIT(job_await_pods(pass, hook->namespace, selector, "hook"));
@@ -211,7 +206,7 @@ static enum progress continue_run(struct pass *pass, const struct hook_run *run)
         return record(pass, "Failed", run->attempt, run->completed, pass->why, failure);
     }
     AWAIT(progress);
-    CLEANUP_FREE char *reason = xasprintf("Hook %s %s succeeded", kind_of(ref), ref->name);
+    CLEANUP_FREE char *reason = xasprintf("Hook %s %s succeeded", ref_kind(ref), ref->name);
     CLEANUP_JSON cJSON *success = result_facts(ref, HISTORY_RESULT_SUCCEEDED);
     return record(pass, "Running", run->attempt, run->completed + 1, reason, success);
 }
@@ -226,7 +221,7 @@ static enum progress retry_run(struct pass *pass, const struct hook_run *run)
     char when[TIME_TEXT_SIZE];
     time_format_seconds(run->retry_wall_us, when);
     return pass_because(pass, FAILED, "%s The hooks run again after %s, or when the spec changes.",
-                        message ? message : "A hook failed.", when);
+                        message ?: "A hook failed.", when);
 }
 
 static enum progress run_hooks(struct pass *pass)

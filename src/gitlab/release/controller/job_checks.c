@@ -61,9 +61,8 @@ static enum progress check_job(struct pass *pass, const struct release_object *j
         return PENDING;
     CLEANUP_FREE char *exited = job_describe_exit(exit);
     if (!kube_object_condition_is_true(live, "Failed")) {
-        CLEANUP_FREE char *sentence = xasprintf("Job %s has not succeeded yet.%s", job->name, exited);
         if (exit)
-            strings_add_once(pass->crashing_jobs, sentence);
+            strings_add_once(pass->crashing_jobs, "Job %s has not succeeded yet.%s", job->name, exited);
         return DONE;
     }
     operation_record_exit(pass, OPERATION_RELEASE, &job->ref, live, NULL, exit);

@@ -46,16 +46,13 @@ enum progress losses_check_bundled(struct pass *pass)
     if (target->running.major >= FIRST_UNBUNDLED_MAJOR || target->next.major < FIRST_UNBUNDLED_MAJOR)
         return DONE;
     CLEANUP_JSON cJSON *used = json_new_array();
-    EACH (item, bundled, ARRAY_SIZE(bundled)) {
+    EACH (service, bundled, ARRAY_SIZE(bundled)) {
         const struct response *list = NULL;
-        AWAIT(pass_list_kind(pass, "apps", item->kind, &list));
-        JSON_EACH (live, list->body) {
-            if (!is_in_use(pass, item, live))
-                continue;
-            CLEANUP_FREE char *name =
-                xasprintf("%s %s (set %s)", item->kind, kube_object_name(live), item->replacement);
-            json_append_str(used, name);
-        }
+        AWAIT(pass_list_kind(pass, "apps", service->kind, &list));
+        JSON_EACH (live, list->body)
+            if (is_in_use(pass, service, live))
+                strings_add(used, "%s %s (set %s)", service->kind, kube_object_name(live),
+                            service->replacement);
     }
     if (!used->child)
         return DONE;
@@ -84,9 +81,8 @@ static enum progress find_removed(struct pass *pass, const char *entry, cJSON *n
         if (!ref.name || !policy_may_prune(pass->core, ref.resource, live))
             continue;
         CLEANUP_FREE char *key = release_object_key(&ref);
-        CLEANUP_FREE char *name = xasprintf("%s %s", kind, ref.name);
         if (!object_set_has(pass->chart, key))
-            strings_add_once(names, name);
+            strings_add_once(names, "%s %s", kind, ref.name);
     }
     return progress;
 }
@@ -123,19 +119,17 @@ bool task_check_issuers(struct pass *pass)
     if (!pass->is_takeover && (!pass->is_hop || json_get(pass_status(pass), "upgrade")))
         return true;
     CLEANUP_JSON cJSON *unissued = json_new_array();
-    for (size_t i = 0; i < pass->chart->count; i++) {
-        const struct release_object *object = pass->chart->items[i];
-        const char *kind = kube_resource_info(object->ref.resource)->kind;
+    EACH_OBJECT (object, pass->chart) {
+        const char *kind = ref_kind(&object->ref);
         const struct response *list = NULL;
         if (!routes_is_kind(kind))
             continue;
         if (pass_list(pass, object->ref.resource, object->ref.namespace, NULL, &list) == PENDING)
             return false;
         CLEANUP_JSON cJSON *tree = release_object_tree(object);
-        CLEANUP_FREE char *name = xasprintf("%s %s", kind, object->name);
         if (kube_object_annotation(kube_object_find(list->body, object->name), ISSUER_ANNOTATION) &&
             !kube_object_annotation(tree, ISSUER_ANNOTATION))
-            json_append_str(unissued, name);
+            strings_add(unissued, "%s %s", kind, object->name);
     }
     CLEANUP_FREE char *names = strings_join(unissued, ", ", NAMED_MAX);
     if (unissued->child)
@@ -151,11 +145,10 @@ bool task_check_issuers(struct pass *pass)
  * annotated with an issuer is renewed, and is left out. */
 bool task_check_certificates(struct pass *pass)
 {
-    const cJSON *values = pass->chart == pass->next.chart ? pass->next.values : pass->running.values;
+    const cJSON *values = pass_rendering(pass)->values;
     CLEANUP_JSON cJSON *ingresses = json_new_array(), *switches = json_new_array();
-    for (size_t i = 0; i < pass->chart->count; i++) {
-        const struct release_object *object = pass->chart->items[i];
-        if (!str_equal(kube_resource_info(object->ref.resource)->kind, "Ingress"))
+    EACH_OBJECT (object, pass->chart) {
+        if (!str_equal(ref_kind(&object->ref), "Ingress"))
             continue;
         CLEANUP_JSON cJSON *tree = release_object_tree(object);
         CLEANUP_FREE char *path = issuers_missing_switch(values, pass->release->name, tree);
@@ -165,7 +158,7 @@ bool task_check_certificates(struct pass *pass)
         if (!path || issuers_are_named(json_get(live, "metadata", "annotations")))
             continue;
         json_append_str(ingresses, object->name);
-        strings_add_once(switches, path);
+        strings_add_once(switches, "%s", path);
     }
     CLEANUP_FREE char *names = strings_join(ingresses, ", ", NAMED_MAX);
     CLEANUP_FREE char *paths = strings_join(switches, ", ", NAMED_MAX);

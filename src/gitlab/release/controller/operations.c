@@ -8,6 +8,7 @@
 #include "control/trouble.h"
 #include "gitlab/release/plan/workload.h"
 #include "journal/history.h"
+#include "kube/status.h"
 
 #include <inttypes.h>
 
@@ -25,10 +26,16 @@ static const char *kind_of(const struct pass *pass, enum pass_operation operatio
     return json_str(pass_status(pass), "version") ? "apply" : "install";
 }
 
+static const struct journal_open_operation *find_open(const struct pass *pass, const char *kind)
+{
+    return journal_open_operation_find(pass->services->journal, kind, kube_resource_id(KUBE_GITLABCORE),
+                                       pass->release->namespace, pass->release->name);
+}
+
 static void observe_edit(struct pass *pass)
 {
     struct last_edit *edit = &pass->release->edit;
-    int64_t known = edit->observer.generation ?: json_int64_or(pass_status(pass), "observedGeneration", 0);
+    int64_t known = edit->observer.generation ?: kube_observed_generation(pass->core);
     struct change *change =
         change_observe(&edit->observer, pass->core, false, env_wall_us(pass->services->env));
     if (!change)
@@ -39,7 +46,7 @@ static void observe_edit(struct pass *pass)
     free(STEAL(edit->goal));
     if (edit->spec)
         edit->detail = change_describe(change, edit->spec, change->spec);
-    else if (json_int64_or(pass_status(pass), "observedGeneration", 0) < change->generation)
+    else if (kube_observed_generation(pass->core) < change->generation)
         edit->detail = change_describe_whole(change);
     /* An edit that fails to render begins no operation. So each edit is also journaled by itself, or the
      * history would lack that one. */
@@ -61,8 +68,8 @@ static void observe_edit(struct pass *pass)
 static bool explains_upgrade(const struct pass *pass, const cJSON *detail)
 {
     const cJSON *changes = json_get(detail, HISTORY_CHANGES);
-    JSON_EACH (item, changes)
-        if (str_starts_with(json_str(item, HISTORY_PATH), "spec.version."))
+    JSON_EACH (change, changes)
+        if (str_starts_with(json_str(change, HISTORY_PATH), "spec.version."))
             return true;
     return !changes && str_equal(json_str(pass->core, "spec", "version", "version"), pass->target.goal.text);
 }
@@ -94,8 +101,7 @@ void operation_describe(const struct pass *pass, enum pass_operation operation, 
     } else if (operation != OPERATION_UNINSTALL) {
         return;
     }
-    CLEANUP_FREE char *identity =
-        xasprintf("%s/%s", pass->release->uid, request->go_to ? request->go_to : kind);
+    CLEANUP_FREE char *identity = xasprintf("%s/%s", pass->release->uid, request->go_to ?: kind);
     request->operation_detail = request->go_to ? operation_origin(pass) : json_new_object();
     json_add_str(request->operation_detail, HISTORY_IDENTITY, identity);
 }
@@ -112,35 +118,24 @@ void operation_record_exit(const struct pass *pass, enum pass_operation operatio
     const struct release *release = pass->release;
     if (!manager_may_reconcile(release->reconciler->manager))
         return;
-    const struct journal_open_operation *open =
-        journal_open_operation_find(pass->services->journal, kind_of(pass, operation),
-                                    kube_resource_id(KUBE_GITLABCORE), release->namespace, release->name);
-    CLEANUP_FREE char *owner = xasprintf("%s/%s", kube_resource_id(KUBE_GITLABCORE), release->name);
-    if (!reason)
-        reason = workload_failure_reason(live);
+    const struct journal_open_operation *open = find_open(pass, kind_of(pass, operation));
     trouble_record(pass->services->troubles,
                    &(struct trouble){.operation = open ? open->seq : 0,
                                      .object = kube_resource_id(ref->resource),
                                      .namespace = ref->namespace,
                                      .name = ref->name,
                                      .uid = kube_object_uid(live),
-                                     .owner = owner,
+                                     .owner = release->owner,
                                      .container = json_str(failure, "container"),
                                      .has_exit_code = failure != NULL,
                                      .exit_code = (int)json_int64_or(failure, "exitCode", 0),
-                                     .reason = reason ? reason : "Failed"});
+                                     .reason = reason ?: workload_failure_reason(live) ?: "Failed"});
 }
 
 void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason)
 {
     gateway_end_operation(pass->services->gateway, kind, KUBE_GITLABCORE, pass->release->namespace,
                           pass->release->name, outcome, reason);
-}
-
-static const struct journal_open_operation *find_open(const struct pass *pass, const char *kind)
-{
-    return journal_open_operation_find(pass->services->journal, kind, kube_resource_id(KUBE_GITLABCORE),
-                                       pass->release->namespace, pass->release->name);
 }
 
 static bool has_reached(const struct pass *pass, const char *kind)

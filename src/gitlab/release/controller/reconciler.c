@@ -90,7 +90,7 @@ static void object_seen(void *context, const cJSON *core)
     const char *confirmed = kube_object_annotation(core, RELEASE_CONFIRM_ANNOTATION);
     CLEANUP_FREE char *trigger =
         xasprintf("%s %" PRId64 " %d %s", kube_object_uid(core), kube_object_generation(core),
-                  kube_object_is_deleting(core), confirmed ? confirmed : "");
+                  kube_object_is_deleting(core), confirmed ?: "");
     release->list_number = reconciler->list_number;
     if (str_equal(release->trigger, trigger))
         return;
@@ -250,12 +250,7 @@ static const char *trouble(void *context)
 static void reconciler_free(void *context)
 {
     struct release_reconciler *reconciler = context;
-    struct release *release = reconciler->releases;
-    HASH_CLEAR(hh, reconciler->releases);
-    for (struct release *next = NULL; release; release = next) {
-        next = release->hh.next;
-        release_free(release);
-    }
+    FREE_TABLE(reconciler->releases, release_free);
     kube_watch_stop(reconciler->watch);
     loop_free(reconciler->loop);
     kube_catalog_free(reconciler->catalog);

@@ -50,7 +50,7 @@ static void report(struct pass *pass, const cJSON *missing, const char *refusal)
             continue;
         CLEANUP_FREE char *names = strings_join(phrases, ", ", NAMED_MAX);
         buf_addf(&text, "%s%s %s. %s", reason ? " " : "", need->problem, names, need->remedy);
-        reason = reason ? reason : need->reason;
+        reason = reason ?: need->reason;
     }
     if (reason)
         pass_condition(pass, REFERENCES_RESOLVED, false, reason, "%s", buf_text(&text));
@@ -75,12 +75,11 @@ bool task_check_references(struct pass *pass)
             str_replace(&refusal, pass->why);
         if (exists)
             continue;
-        /* Bridge makes a list of the phrases of this form. */
-        CLEANUP_FREE char *text = xasprintf("%s %s (for %s)", json_str(reference, "kind"),
-                                            json_str(reference, "name"), json_str(reference, "user"));
         const char *reason = needs[json_int64_or(reference, "need", NEEDED_BY_POD)].reason;
-        cJSON *phrases = json_get(missing, reason);
-        json_append_str(phrases ? phrases : json_add_array(missing, reason), text);
+        /* Bridge makes a list of the phrases of this form. */
+        cJSON *phrases = json_get(missing, reason) ?: json_add_array(missing, reason);
+        strings_add(phrases, "%s %s (for %s)", json_str(reference, "kind"), json_str(reference, "name"),
+                    json_str(reference, "user"));
     }
     if (is_known)
         report(pass, missing, refusal);

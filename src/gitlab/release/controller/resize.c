@@ -70,9 +70,8 @@ void resize_free_all(struct release *release)
 /* How a resize ended no longer counts once the chart renders the StatefulSet differently. */
 static bool is_rendered(const struct resize *resize)
 {
-    const struct object_set *plan = resize->release->plan;
-    for (size_t i = 0; plan && i < plan->count; i++)
-        if (str_equal(plan->items[i]->digest, resize->digest))
+    EACH_OBJECT (object, resize->release->plan)
+        if (str_equal(object->digest, resize->digest))
             return true;
     return false;
 }
@@ -159,7 +158,7 @@ static void ended(void *context, enum error_code code, const char *sentence)
     /* A pass decides about a hop before its apply would report the failed resize. So the flag that holds a
      * hop back is set now. */
     release->is_apply_failing = release->is_apply_failing || resize->failure;
-    const char *reason = resize->failure ? resize->failure : sentence;
+    const char *reason = resize->failure ?: sentence;
     if (!is_interrupted)
         managed_resize_end(release->services, resize->namespace, resize->name, outcome,
                            is_completed ? loss : reason);
@@ -176,7 +175,7 @@ static enum progress report_running(struct pass *pass, const struct resize *resi
     if (resize->failure && !resize->activity && !has_begun(resize))
         return pass_because(pass, FAILED, "%s", resize->failure);
     return pass_because(pass, WAITING, "Expanding the volumes of StatefulSet %s%s%s.", resize->name,
-                        resize->activity ? ": " : "", resize->activity ? resize->activity : "");
+                        resize->activity ? ": " : "", resize->activity ?: "");
 }
 
 /* object NULL: only finish what was begun. DONE: the last run found nothing to do. */
@@ -208,8 +207,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     resize->digest = xstrdup_or_null(digest);
     resize->desired = object ? release_object_tree(object) : NULL;
     resize->origin = object ? operation_origin(pass) : json_new_object();
-    CLEANUP_FREE char *owner = xasprintf("%s/%s", kube_resource_id(KUBE_GITLABCORE), release->name);
-    json_add_str(resize->origin, HISTORY_OWNER, owner);
+    json_add_str(resize->origin, HISTORY_OWNER, release->owner);
     LL_PREPEND(release->resizes, resize);
     resize->drive = managed_resize_start(
         release->reconciler->manager,
@@ -260,9 +258,7 @@ struct object_set *resize_other_changes(const struct pass *pass, const struct re
         return NULL;
     CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
     recreate_hold_back(tree, live);
-    struct object_set *others = object_set_make();
-    object_set_add(others, release_object_make(KUBE_STATEFULSET, statefulset->role, tree, false));
-    return others;
+    return object_set_of_form(statefulset, tree);
 }
 
 bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live)

@@ -43,7 +43,7 @@ static void list_everything(struct pass *pass)
 /* For an object that was given the keep policy by hand, after it got its owner reference. */
 static enum progress disown(struct pass *pass, const struct kube_ref *ref, const cJSON *live)
 {
-    CLEANUP_FREE char *reason = xasprintf("Keep %s %s", kube_resource_info(ref->resource)->kind, ref->name);
+    CLEANUP_FREE char *reason = xasprintf("Keep %s %s", ref_kind(ref), ref->name);
     return pass_disown(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason}, NULL);
 }
 
@@ -64,7 +64,7 @@ static enum progress remove_object(struct pass *pass, const struct response *obj
     AWAIT(permissions_check(pass, &(struct write){OPERATION_UNINSTALL, ref, live, NULL}, &is_refused));
     if (is_refused)
         return DONE;
-    CLEANUP_FREE char *reason = xasprintf("Delete %s %s", kube_resource_info(ref->resource)->kind, ref->name);
+    CLEANUP_FREE char *reason = xasprintf("Delete %s %s", ref_kind(ref), ref->name);
     return pass_delete(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason});
 }
 

@@ -93,10 +93,11 @@ bool task_choose_version(struct pass *pass)
 static char *describe_skipped(const struct object_set *chart)
 {
     CLEANUP_FREE char *names = strings_join(chart->skipped, ", ", SKIPPED_NAMED_MAX);
-    return chart->skipped->child ? xasprintf("Skipped %d CRD and RBAC objects of chart %s: %s. An "
-                                             "administrator must create any that are needed.",
-                                             cJSON_GetArraySize(chart->skipped), chart->version, names)
-                                 : NULL;
+    if (!chart->skipped->child)
+        return NULL;
+    return xasprintf("Skipped %d CRD and RBAC objects of chart %s: %s. An "
+                     "administrator must create any that are needed.",
+                     cJSON_GetArraySize(chart->skipped), chart->version, names);
 }
 
 static char *describe_overridden(const struct pass *pass)
@@ -114,7 +115,7 @@ char *rendering_remarks(const struct pass *pass)
 {
     CLEANUP_FREE char *skipped = describe_skipped(pass->chart);
     CLEANUP_FREE char *overridden = describe_overridden(pass);
-    const char *warnings = pass->chart == pass->next.chart ? pass->next.warnings : pass->running.warnings;
+    const char *warnings = pass_rendering(pass)->warnings;
     return xasprintf("%s%s%s%s%s%s", overridden ? " " : "", overridden ?: "", skipped ? " " : "",
                      skipped ?: "", warnings ? CHART_QUOTE : "", warnings ?: "");
 }
@@ -138,8 +139,7 @@ static void prepare(struct rendering *rendering, const cJSON *snapshot)
     const struct chart_render *render = rendering->render;
     CLEANUP_FREE char *digest = release_digest(snapshot);
     CLEANUP_FREE char *defaults = values_annotation(rendering, render->version);
-    CLEANUP_FREE char *key =
-        xasprintf("%s%s%s", render->key, snapshot ? digest : "", defaults ? defaults : "");
+    CLEANUP_FREE char *key = xasprintf("%s%s%s", render->key, snapshot ? digest : "", defaults ?: "");
     struct release *release = rendering->pass->release;
     struct object_set *const known[] = {release->newest, release->running};
     for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
@@ -151,8 +151,8 @@ static void prepare(struct rendering *rendering, const cJSON *snapshot)
     CLEANUP_ERROR struct error *err = NULL;
     const struct release_reconciler *reconciler = release->reconciler;
     struct chart_render *restored = snapshot ? unstable_restore(render, snapshot, key) : NULL;
-    int result = release_prepare(restored ? restored : render, rendering->pass->core, defaults,
-                                 reconciler->catalog, &reconciler->policy, &rendering->chart, &err);
+    int result = release_prepare(restored ?: render, rendering->pass->core, defaults, reconciler->catalog,
+                                 &reconciler->policy, &rendering->chart, &err);
     chart_render_unref(restored);
     if (result < 0) {
         rendering->reason = xstrdup("RenderFailed");
@@ -323,8 +323,7 @@ static enum progress try_with_live_sizes(struct pass *pass, const struct release
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(object);
     recreate_put_sizes(tree, live);
-    CLEANUP_OBJECT_SET struct object_set *same = object_set_make();
-    object_set_add(same, release_object_make(KUBE_STATEFULSET, object->role, tree, false));
+    CLEANUP_OBJECT_SET struct object_set *same = object_set_of_form(object, tree);
     bool is_immutable = false;
     enum progress progress = pass_dry_run(pass, same->items[0], NULL, &is_immutable);
     if (!is_immutable)

@@ -9,8 +9,7 @@
 static enum progress survey_volumes(struct pass *pass, const struct object_set *plan,
                                     struct volume_survey *survey)
 {
-    for (size_t i = 0; i < plan->count; i++) {
-        const struct release_object *object = plan->items[i];
+    EACH_OBJECT (object, plan) {
         const struct response *claims = NULL;
         if (object->ref.resource != KUBE_CLAIM && object->ref.resource != KUBE_STATEFULSET)
             continue;
@@ -46,7 +45,7 @@ static const char *reason_of(const struct pass *pass, const struct volume_survey
         {"Resizing", survey->expanding},
         {"Growing", str_equal(resize, "Resizing") ? survey->too_small : NULL},
         {"Refused", str_equal(resize, "Failed") ? survey->too_small : NULL},
-        {VOLUMES_UNVERIFIED, survey->too_small ? survey->too_small : survey->unbound},
+        {VOLUMES_UNVERIFIED, survey->too_small ?: survey->unbound},
     };
     EACH (finding, findings, ARRAY_SIZE(findings)) {
         *ret_detail = finding->detail;
@@ -89,8 +88,7 @@ static int64_t unconverged_us(const struct pass *pass)
  * change, so no apply would expand them. */
 static void expand_small_claims(struct pass *pass, const struct object_set *plan)
 {
-    for (size_t i = 0; i < plan->count; i++) {
-        const struct release_object *object = plan->items[i];
+    EACH_OBJECT (object, plan) {
         const struct response *claims = NULL;
         CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
         if (object->ref.resource == KUBE_STATEFULSET &&
@@ -121,7 +119,7 @@ bool task_check_volumes(struct pass *pass)
     CLEANUP_FREE char *count = growth_describe_progress(survey.done, survey.count);
     CLEANUP_FREE char *message = survey.infeasible
                                      ? xasprintf("%s.", detail)
-                                     : xasprintf("%s%s%s.", count, detail ? "; " : "", detail ? detail : "");
+                                     : xasprintf("%s%s%s.", count, detail ? "; " : "", detail ?: "");
     set_condition(pass, reason, message);
     if (str_equal(reason, VOLUMES_AS_DECLARED))
         resize_announce_expanded(pass->release);

@@ -43,11 +43,9 @@ static bool always_stays(const char *path)
         "metadata.annotations.operator.gitlab.com/ready-units", /* the record of a GitLabSecrets */
         "spec.replicas", /* an autoscaler may not have claimed it yet */
         "spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt",
+        NULL,
     };
-    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
-        if (str_equal(paths[i], path))
-            return true;
-    return false;
+    return str_is_listed(path, paths);
 }
 
 /* "spec.ports" and k:{"port":22,"protocol":"TCP"} give "spec.ports[22]". */
@@ -55,9 +53,8 @@ static char *extend_path(const char *path, const char *element)
 {
     if (str_starts_with(element, "f:"))
         return xasprintf("%s%s%s", path, *path ? "." : "", element + 2);
-    CLEANUP_JSON cJSON *key = NULL;
-    if (!str_starts_with(element, "k:") || json_parse(element + 2, strlen(element + 2), &key, NULL) < 0 ||
-        !key->child)
+    CLEANUP_JSON cJSON *key = fields_parse_key(element);
+    if (!json_first(key))
         return xasprintf("%s[]", path);
     CLEANUP_FREE char *value =
         cJSON_IsString(key->child) ? xstrdup(key->child->valuestring) : json_print(key->child);
@@ -100,18 +97,12 @@ static cJSON *find_added(const cJSON *theirs, const struct place *place, cJSON *
 static void describe(cJSON *sentences, const char *author, const cJSON *paths)
 {
     CLEANUP_FREE char *fields = strings_join(paths, ", ", NAMED_MAX);
-    CLEANUP_FREE char *sentence = xasprintf("%s added %s", author, fields);
-    strings_add_once(sentences, sentence);
+    strings_add_once(sentences, "%s added %s", author, fields);
 }
 
 static char *join(const cJSON *sentences)
 {
     return sentences->child ? strings_join(sentences, "; ", NAMED_MAX) : NULL;
-}
-
-static const cJSON *our_fields(const cJSON *live)
-{
-    return json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1");
 }
 
 /* Moves fields of one of live's entries to a manager. *entries starts as NULL and becomes the managedFields.
@@ -142,9 +133,8 @@ static struct additions conclude(cJSON *entries, const cJSON *removed)
 static char *kept_prefix(const cJSON *core)
 {
     const cJSON *status = json_get(core, "status");
-    const char *hop = json_str(status, "upgrade", "version");
-    const char *version = hop ? hop : json_str(status, "version"), *values = json_str(status, "valuesDigest");
-    return xasprintf(RELEASE_KEPT_MANAGER "%s/%.8s:", version ? version : "", values ? values : "");
+    const char *version = json_str(status, "upgrade", "version") ?: json_str(status, "version");
+    return xasprintf(RELEASE_KEPT_MANAGER "%s/%.8s:", version ?: "", json_str(status, "valuesDigest") ?: "");
 }
 
 /* During a hop, Sidekiq and webservice get neither the new chart nor the new values before their stage. Until
@@ -170,7 +160,7 @@ struct additions additions_find_manual(const cJSON *core, enum object_role role,
     CLEANUP_JSON cJSON *manual = manual_fields(live);
     CLEANUP_JSON cJSON *removed = json_new_array();
     CLEANUP_JSON cJSON *kept = json_new_array();
-    const struct place top = {"", desired, our_fields(live), manual};
+    const struct place top = {"", desired, fields_ours(live), manual};
     cJSON *entries = NULL;
     JSON_EACH (entry, fields_entries(live)) {
         if (!fields_are_manual(entry))
@@ -208,7 +198,7 @@ static cJSON *find_unrecorded(const cJSON *live, bool needs_replicas)
     cJSON *spec = json_add_object(set, "f:spec");
     if (needs_replicas && workload_is_scaled_to_zero(live) && !keeps_replicas(live, RELEASE_KEPT_MANAGER))
         json_add_object(spec, "f:replicas");
-    if (our_fields(live) && fields_have_unowned_service_account(live))
+    if (fields_ours(live) && fields_have_unowned_service_account(live))
         json_add_item(spec, "f:template", json_make("{'f:spec': {'f:serviceAccountName': {}}}"));
     return spec->child ? STEAL(set) : NULL;
 }
@@ -217,7 +207,7 @@ cJSON *additions_keep(const cJSON *core, const struct release_object *object, co
 {
     CLEANUP_FREE char *prefix = kept_prefix(core);
     CLEANUP_JSON cJSON *manual = manual_fields(live);
-    const struct place top = {"", NULL, our_fields(live), manual};
+    const struct place top = {"", NULL, fields_ours(live), manual};
     cJSON *entries = NULL;
     JSON_EACH (entry, fields_entries(live)) {
         if (!fields_are_manual(entry) || str_starts_with(json_str(entry, "manager"), RELEASE_KEPT_MANAGER))
@@ -228,7 +218,7 @@ cJSON *additions_keep(const cJSON *core, const struct release_object *object, co
             move(&entries, live, entry, added, manager);
     }
     CLEANUP_JSON cJSON *unrecorded = object ? find_unrecorded(live, object->min_replicas > 0) : NULL;
-    const cJSON *like = fields_entries(live) ? fields_entries(live)->child : NULL;
+    const cJSON *like = json_first(fields_entries(live));
     CLEANUP_FREE char *unknown = xasprintf("%s" RELEASE_UNKNOWN_AUTHOR, prefix);
     if (unrecorded && like)
         move(&entries, live, like, unrecorded, unknown);
@@ -246,7 +236,7 @@ char *additions_describe_foreign(const cJSON *desired, const cJSON *live)
         if (!fields_are_foreign(entry))
             continue;
         const cJSON *theirs = json_get(entry, "fieldsV1");
-        const struct place top = {"", desired, our_fields(live), theirs};
+        const struct place top = {"", desired, fields_ours(live), theirs};
         CLEANUP_JSON cJSON *paths = json_new_array();
         json_delete(find_added(theirs, &top, paths));
         if (paths->child)
@@ -328,7 +318,7 @@ static void take_refused(cJSON **entries, cJSON *removed, const cJSON *desired, 
         if (entry == ours || json_str(entry, "subresource"))
             continue;
         const cJSON *theirs = json_get(entry, "fieldsV1");
-        const struct place top = {"", desired, our_fields(live), theirs};
+        const struct place top = {"", desired, fields_ours(live), theirs};
         CLEANUP_JSON cJSON *paths = json_new_array();
         CLEANUP_JSON cJSON *added = find_added_below(theirs, &top, scope, paths);
         if (added) {
@@ -339,11 +329,10 @@ static void take_refused(cJSON **entries, cJSON *removed, const cJSON *desired, 
     /* The conflict may be with a default that no manager owns. Example: the API server has set rollingUpdate,
      * and the chart now renders the strategy Recreate. That field is taken over too, so that the apply
      * removes it. */
-    CLEANUP_JSON cJSON *defaulted = find_default(field, desired, our_fields(live));
-    const cJSON *like = ours ? ours : fields_entries(live) ? fields_entries(live)->child : NULL;
+    CLEANUP_JSON cJSON *defaulted = find_default(field, desired, fields_ours(live));
+    const cJSON *like = ours ?: json_first(fields_entries(live));
     if (defaulted && like && !*entries && !str_equal(json_str(cause, "reason"), "FieldValueRequired")) {
-        CLEANUP_FREE char *sentence = xasprintf("the API server defaulted %s", field);
-        json_append_str(removed, sentence);
+        strings_add(removed, "the API server defaulted %s", field);
         move(entries, live, like, defaulted, RELEASE_FIELD_MANAGER);
     }
 }

@@ -14,6 +14,19 @@ const cJSON *fields_entries(const cJSON *live)
     return json_get(live, "metadata", "managedFields");
 }
 
+const cJSON *fields_ours(const cJSON *live)
+{
+    return json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1");
+}
+
+cJSON *fields_parse_key(const char *element)
+{
+    cJSON *key = NULL;
+    if (str_starts_with(element, "k:"))
+        (void)json_parse(element + 2, strlen(element + 2), &key, NULL);
+    return key;
+}
+
 const char *fields_author(const cJSON *entry)
 {
     const char *manager = json_str(entry, "manager");
@@ -58,9 +71,8 @@ void fields_give(cJSON *entries, const char *manager, const cJSON *set, const cJ
 void fields_drop_empty(cJSON *entries)
 {
     for (cJSON *entry = entries->child, *next = NULL; entry; entry = next) {
-        const cJSON *set = json_get(entry, "fieldsV1");
         next = entry->next;
-        if (!set || !set->child)
+        if (!json_first(json_get(entry, "fieldsV1")))
             json_delete(cJSON_DetachItemViaPointer(entries, entry));
     }
 }
@@ -89,13 +101,8 @@ const cJSON *fields_follow(const cJSON *desired, const char *element)
         return NULL;
     if (str_starts_with(element, "f:"))
         return json_get(desired, element + 2);
-    CLEANUP_JSON cJSON *key = NULL;
-    if (!str_starts_with(element, "k:") || json_parse(element + 2, strlen(element + 2), &key, NULL) < 0)
-        return NULL;
-    const cJSON *item = desired->child;
-    while (item && !has_key(item, key))
-        item = item->next;
-    return item;
+    CLEANUP_JSON cJSON *key = fields_parse_key(element);
+    return key ? JSON_FIND(item, desired, has_key(item, key)) : NULL;
 }
 
 /* Appends the keys of our entries in each list, in the list's order. Other managers' entries do not count. */
@@ -104,12 +111,12 @@ static void add_order(cJSON *order, const cJSON *ours, const cJSON *value)
     CLEANUP_JSON cJSON *keys = json_new_array();
     JSON_EACH (field, ours) {
         const cJSON *inner = field->child ? fields_follow(value, field->string) : NULL;
-        if (inner)
-            add_order(order, field, inner);
-        cJSON *parsed = NULL;
-        if (inner && str_starts_with(field->string, "k:") &&
-            json_parse(field->string + 2, strlen(field->string + 2), &parsed, NULL) == 0)
-            json_append_item(keys, parsed);
+        if (!inner)
+            continue;
+        add_order(order, field, inner);
+        cJSON *key = fields_parse_key(field->string);
+        if (key)
+            json_append_item(keys, key);
     }
     JSON_EACH (item, value)
         JSON_EACH (key, keys)
@@ -120,8 +127,7 @@ static void add_order(cJSON *order, const cJSON *ours, const cJSON *value)
 char *fields_order_digest(const cJSON *live)
 {
     CLEANUP_JSON cJSON *order = json_new_array();
-    add_order(order, json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec"),
-              json_get(live, "spec"));
+    add_order(order, json_get(fields_ours(live), "f:spec"), json_get(live, "spec"));
     return release_digest(order);
 }
 
@@ -146,8 +152,7 @@ static void keep_order(const cJSON *ours, cJSON *desired, const cJSON *live)
 
 void fields_keep_order(cJSON *desired, const cJSON *live)
 {
-    keep_order(json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec"),
-               json_get(desired, "spec"), json_get(live, "spec"));
+    keep_order(json_get(fields_ours(live), "f:spec"), json_get(desired, "spec"), json_get(live, "spec"));
 }
 
 static char *path_to(const char *path, const cJSON *parent, const cJSON *child)
@@ -163,13 +168,14 @@ static char *path_to(const char *path, const cJSON *parent, const cJSON *child)
 static void find_taken(const cJSON *theirs, const cJSON *ours, const cJSON *desired, const char *path,
                        cJSON *paths)
 {
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, theirs) {
+    JSON_EACH (field, theirs) {
         const cJSON *value = fields_follow(desired, field->string);
-        CLEANUP_FREE char *inner = value ? path_to(path, desired, value) : NULL;
-        if (value && field->child)
+        if (!value)
+            continue;
+        CLEANUP_FREE char *inner = path_to(path, desired, value);
+        if (field->child)
             find_taken(field, json_get(ours, field->string), value, inner, paths);
-        else if (value && !json_get(ours, field->string))
+        else if (!json_get(ours, field->string))
             json_append_str(paths, inner);
     }
 }
@@ -177,9 +183,8 @@ static void find_taken(const cJSON *theirs, const cJSON *ours, const cJSON *desi
 /* `kubectl scale --replicas=0` leaves the field without a manager. */
 static bool was_scaled_to_zero(const cJSON *desired, const cJSON *live)
 {
-    JSON_EACH (entry, fields_entries(live))
-        if (fields_own_replicas(entry))
-            return false;
+    if (JSON_ANY(entry, fields_entries(live), fields_own_replicas(entry)))
+        return false;
     return workload_is_scaled_to_zero(live) && json_int64_or(json_get(desired, "spec"), "replicas", 0) > 0;
 }
 
@@ -263,7 +268,7 @@ bool fields_have_unowned_service_account(const cJSON *live)
 
 void fields_clear_service_account(cJSON *desired, const cJSON *live)
 {
-    const cJSON *ours = json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec");
+    const cJSON *ours = json_get(fields_ours(live), "f:spec");
     cJSON *spec = json_get(desired, "spec");
     if (json_get(spec, "jobTemplate")) {
         spec = json_get(spec, "jobTemplate", "spec");

@@ -7,6 +7,10 @@
 
 /* metadata.managedFields, borrowed. */
 const cJSON *fields_entries(const cJSON *live);
+/* The field set of our last apply, or NULL. */
+const cJSON *fields_ours(const cJSON *live);
+/* The key in an element such as k:{"port":22}, or NULL for another element. The caller frees it. */
+cJSON *fields_parse_key(const char *element);
 /* The entry's manager, borrowed; for a kept entry, the manager that it was taken from. "" without one. */
 const char *fields_author(const cJSON *entry);
 /* The entry is that of kubectl or Helm, or a kept one, and not of a subresource. */

@@ -34,9 +34,8 @@ struct ranked_hook {
 static long weight_of(const struct release_object *hook)
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(hook);
-    const char *text = kube_object_annotation(tree, "helm.sh/hook-weight");
     char *end = NULL;
-    long weight = strtol(text ? text : "", &end, 10);
+    long weight = strtol(kube_object_annotation(tree, "helm.sh/hook-weight") ?: "", &end, 10);
     return *end ? 0 : weight;
 }
 
@@ -44,9 +43,8 @@ static int compare_hooks(const void *one, const void *other)
 {
     const struct ranked_hook *a = one, *b = other;
     if (a->weight != b->weight)
-        return a->weight < b->weight ? -1 : 1;
-    int order = strcmp(a->hook->name, b->hook->name);
-    return order ? order : (a->position > b->position) - (a->position < b->position);
+        return COMPARE(a->weight, b->weight);
+    return strcmp(a->hook->name, b->hook->name) ?: COMPARE(a->position, b->position);
 }
 
 void hook_sort(struct release_object **hooks, size_t count)
@@ -63,7 +61,7 @@ bool hook_has_delete_policy(const struct release_object *hook, const char *polic
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(hook);
     const char *list = kube_object_annotation(tree, "helm.sh/hook-delete-policy");
-    return hook_list_has(list ? list : "before-hook-creation", policy);
+    return hook_list_has(list ?: "before-hook-creation", policy);
 }
 
 bool hook_is_awaited(enum kube_resource resource)
@@ -120,7 +118,7 @@ char *hook_run_mark(const cJSON *core, size_t index)
     const cJSON *hooks = json_get(core, "status", "hooks");
     const char *version = json_str(hooks, "version");
     return xasprintf("uid=%s,generation=%" PRId64 ",version=%s,attempt=%" PRId64 ",hook=%zu",
-                     kube_object_uid(core), json_int64_or(hooks, "generation", 0), version ? version : "",
+                     kube_object_uid(core), json_int64_or(hooks, "generation", 0), version ?: "",
                      json_int64_or(hooks, "attempt", 1), index);
 }
 

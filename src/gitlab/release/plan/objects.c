@@ -14,7 +14,7 @@ struct object_index {
 char *release_object_key(const struct kube_ref *ref)
 {
     const struct kube_resource_info *info = kube_resource_info(ref->resource);
-    return xasprintf("%s.%s/%s/%s", info->kind, info->group, ref->namespace ? ref->namespace : "", ref->name);
+    return xasprintf("%s.%s/%s/%s", info->kind, info->group, ref->namespace ?: "", ref->name);
 }
 
 static char *digest_text(const char *text)
@@ -120,6 +120,13 @@ void object_set_add(struct object_set *set, struct release_object *object)
     HASH_ADD_KEYPTR(hh, set->index, object->key, strlen(object->key), entry);
 }
 
+struct object_set *object_set_of_form(const struct release_object *rendered, const cJSON *tree)
+{
+    struct object_set *set = object_set_make();
+    object_set_add(set, release_object_make(rendered->ref.resource, rendered->role, tree, false));
+    return set;
+}
+
 bool object_set_has(const struct object_set *set, const char *key)
 {
     struct object_index *entry = NULL;
@@ -129,17 +136,17 @@ bool object_set_has(const struct object_set *set, const char *key)
 
 const struct release_object *object_set_find(const struct object_set *set, const char *key)
 {
-    for (size_t i = 0; set && i < set->count; i++)
-        if (str_equal(set->items[i]->key, key))
-            return set->items[i];
+    EACH_OBJECT (object, set)
+        if (str_equal(object->key, key))
+            return object;
     return NULL;
 }
 
 const struct release_object *object_set_find_role(const struct object_set *set, enum object_role role)
 {
-    for (size_t i = 0; i < set->count; i++)
-        if (set->items[i]->role == role)
-            return set->items[i];
+    EACH_OBJECT (object, set)
+        if (object->role == role)
+            return object;
     return NULL;
 }
 
@@ -157,14 +164,9 @@ void object_set_unref(struct object_set *set)
 {
     if (!set || --set->references > 0)
         return;
-    struct object_index *entry = set->index;
-    HASH_CLEAR(hh, set->index);
-    for (struct object_index *next = NULL; entry; entry = next) {
-        next = entry->hh.next;
-        free(entry);
-    }
-    for (size_t i = 0; i < set->count; i++)
-        object_unref(set->items[i]);
+    FREE_TABLE(set->index, free);
+    EACH_OBJECT (object, set)
+        object_unref(object);
     free(set->items);
     free(set->render_key);
     free(set->version);
@@ -176,8 +178,15 @@ void object_set_unref(struct object_set *set)
     free(set);
 }
 
-void strings_add_once(cJSON *array, const char *text)
+void strings_add(cJSON *array, const char *format, ...)
 {
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
+    json_append_str(array, text);
+}
+
+void strings_add_once(cJSON *array, const char *format, ...)
+{
+    CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     if (!json_has_str(array, text))
         json_append_str(array, text);
 }

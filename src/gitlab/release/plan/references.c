@@ -3,6 +3,7 @@
 
 #include "base/json_make.h"
 #include "gitlab/release/plan/routes.h"
+#include "kube/spec_lists.h"
 
 struct search {
     cJSON *references;
@@ -15,11 +16,10 @@ static void add_in(const struct search *search, const char *group, const char *k
 {
     if (!name || !*name)
         return;
-    CLEANUP_FREE char *key = xasprintf("%s.%s/%s/%s", kind, group, namespace ? namespace : "", name);
+    CLEANUP_FREE char *key = xasprintf("%s.%s/%s/%s", kind, group, namespace ?: "", name);
     if (json_get(search->references, key))
         return;
-    CLEANUP_FREE char *user =
-        xasprintf("%s %s", kube_resource_info(search->user->resource)->kind, search->user->name);
+    CLEANUP_FREE char *user = xasprintf("%s %s", ref_kind(search->user), search->user->name);
     cJSON *reference = json_make("{group: %s, kind: %s, namespace: %p, name: %s, user: %s, need: %d}", group,
                                  kind, json_optional_str(namespace), name, user, (int)search->need);
     json_add_bool(reference, "inOtherNamespace", namespace && !str_equal(namespace, search->user->namespace));
@@ -40,26 +40,19 @@ static void add_sources(const struct search *search, const cJSON *holder)
     };
     for (size_t i = 0; i < ARRAY_SIZE(members); i++) {
         const cJSON *source = json_get(holder, members[i][0]);
-        const char *name = json_str(source, "secretName");
         if (!json_bool_or(source, "optional", false))
-            add(search, "", members[i][1], name ? name : json_str(source, "name"));
-    }
-}
-
-static void add_containers(const struct search *search, const cJSON *containers)
-{
-    JSON_EACH (container, containers) {
-        JSON_EACH (item, json_get(container, "env"))
-            add_sources(search, json_get(item, "valueFrom"));
-        JSON_EACH (item, json_get(container, "envFrom"))
-            add_sources(search, item);
+            add(search, "", members[i][1], json_str(source, "secretName") ?: json_str(source, "name"));
     }
 }
 
 static void add_pod(const struct search *search, const cJSON *spec)
 {
-    add_containers(search, json_get(spec, "initContainers"));
-    add_containers(search, json_get(spec, "containers"));
+    EACH_CONTAINER (container, spec) {
+        JSON_EACH (variable, json_get(container, "env"))
+            add_sources(search, json_get(variable, "valueFrom"));
+        JSON_EACH (source, json_get(container, "envFrom"))
+            add_sources(search, source);
+    }
     JSON_EACH (volume, json_get(spec, "volumes")) {
         add_sources(search, volume);
         JSON_EACH (source, json_get(volume, "projected", "sources"))
@@ -73,8 +66,7 @@ static void add_targets(const struct search *search, const cJSON *targets, const
     JSON_EACH (target, targets) {
         const char *namespace = json_str(target, "namespace"), *named_kind = json_str(target, "kind");
         if (!named_kind || str_equal(named_kind, kind))
-            add_in(search, group, kind, namespace ? namespace : search->user->namespace,
-                   json_str(target, "name"));
+            add_in(search, group, kind, namespace ?: search->user->namespace, json_str(target, "name"));
     }
 }
 

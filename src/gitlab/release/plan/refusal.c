@@ -83,10 +83,10 @@ static char *join_complaints(const cJSON *causes)
     CLEANUP_JSON cJSON *parts = json_new_array();
     JSON_EACH (cause, causes) {
         const char *field = json_str(cause, "field");
-        CLEANUP_FREE char *part = str_equal(field, "immutable") && json_bool_or(cause, "immutable", false)
-                                      ? xstrdup("it has `immutable: true`")
-                                      : xasprintf("%s %s", field, complaint(cause));
-        strings_add_once(parts, part);
+        if (str_equal(field, "immutable") && json_bool_or(cause, "immutable", false))
+            strings_add_once(parts, "it has `immutable: true`");
+        else
+            strings_add_once(parts, "%s %s", field, complaint(cause));
     }
     return strings_join(parts, "; ", NAMED_MAX);
 }

@@ -37,8 +37,8 @@ static const struct own_kind {
 
 static const struct own_kind *find_own_kind(const struct kube_resource_info *info)
 {
-    return FIND(own_kind, own_kinds, ARRAY_SIZE(own_kinds),
-                str_equal(own_kind->group, info->group) && str_equal(own_kind->plural, info->plural));
+    return FIND(kind, own_kinds, ARRAY_SIZE(own_kinds),
+                str_equal(kind->group, info->group) && str_equal(kind->plural, info->plural));
 }
 
 bool rights_are_own(const struct kube_resource_info *info)

@@ -22,21 +22,18 @@ bool routes_lead_to(const cJSON *route, const cJSON *services)
 cJSON *routes_find_unrouted(const struct object_set *chart)
 {
     CLEANUP_JSON cJSON *services = json_new_array();
-    for (size_t i = 0; i < chart->count; i++) {
-        const struct release_object *object = chart->items[i];
-        if (object->role != ROLE_WEBSERVICE ||
-            !str_equal(kube_resource_info(object->ref.resource)->kind, "Service"))
+    EACH_OBJECT (object, chart) {
+        if (object->role != ROLE_WEBSERVICE || !str_equal(ref_kind(&object->ref), "Service"))
             continue;
         CLEANUP_JSON cJSON *tree = release_object_tree(object);
-        const char *type = json_str(tree, "spec", "type");
-        if (IS_ONE_OF(type, "LoadBalancer", "NodePort"))
+        if (IS_ONE_OF(json_str(tree, "spec", "type"), "LoadBalancer", "NodePort"))
             return json_new_array();
         json_append_str(services, object->name);
     }
-    for (size_t i = 0; i < chart->count; i++) {
-        if (!routes_is_kind(kube_resource_info(chart->items[i]->ref.resource)->kind))
+    EACH_OBJECT (object, chart) {
+        if (!routes_is_kind(ref_kind(&object->ref)))
             continue;
-        CLEANUP_JSON cJSON *tree = release_object_tree(chart->items[i]);
+        CLEANUP_JSON cJSON *tree = release_object_tree(object);
         if (routes_lead_to(tree, services))
             return json_new_array();
     }

@@ -4,6 +4,7 @@
 #include "base/json_make.h"
 #include "base/time_text.h"
 #include "gitlab/release/plan/conditions.h"
+#include "kube/status.h"
 
 enum { MESSAGE_MAX = 64 * 1024 };
 
@@ -37,7 +38,7 @@ char *serving_describe(const struct component *components, size_t count, bool *r
 cJSON *serving_outages(const struct component *components, size_t count)
 {
     CLEANUP_JSON cJSON *entries = json_new_array();
-    for (const struct component *component = components; component < components + count; component++) {
+    EACH (component, components, count) {
         if (!component->outage.down_us)
             continue;
         char since[TIME_TEXT_SIZE];
@@ -109,9 +110,9 @@ void serving_inherit(struct component *component, const cJSON *core, const cJSON
     bool was_available = kube_object_condition_is_true(core, AVAILABLE) &&
                          existed_at_transition(live, kube_object_condition(core, AVAILABLE));
     /* Another component may keep Available False. But Serving appears only with the first outage. */
-    component->is_installed =
-        was_available || existed_at_transition(live, kube_object_condition(core, SERVING)) ||
-        str_equal(json_str(kube_object_condition(live, "Progressing"), "reason"), "NewReplicaSetAvailable");
+    component->is_installed = was_available ||
+                              existed_at_transition(live, kube_object_condition(core, SERVING)) ||
+                              kube_condition_has_reason(live, "Progressing", "NewReplicaSetAvailable");
     if (was_available)
         (void)time_parse_rfc3339(json_str(kube_object_condition(core, AVAILABLE), "lastTransitionTime"),
                                  &component->whole_us, NULL);

@@ -32,6 +32,11 @@ bool spec_is_suspended(const cJSON *core)
     return json_bool_or(json_get(core, "spec"), "suspend", false);
 }
 
+bool spec_is_unattended(const cJSON *core)
+{
+    return !str_equal(json_str(core, "spec", "version", "type") ?: "Static", "Static");
+}
+
 static char *digest_of(const cJSON *core)
 {
     CLEANUP_JSON cJSON *spec = json_copy(json_get(core, "spec"));

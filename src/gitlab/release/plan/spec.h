@@ -7,6 +7,8 @@
 #include "base/json.h"
 
 bool spec_is_suspended(const cJSON *core);
+/* Whether spec.version has a type other than Static, so that the controller selects the version. */
+bool spec_is_unattended(const cJSON *core);
 /* The path of a field that this version does not know, or NULL. The caller frees it. */
 char *spec_unknown_field(const cJSON *core);
 /* The generation at which anything but spec.suspend last changed. */

@@ -61,7 +61,7 @@ static char *read_reference(const cJSON *reference, const cJSON *config_map, str
         return xasprintf("There is no ConfigMap %s with the label " RELEASE_SOURCE_LABEL
                          "=true. Create or label it.",
                          name);
-    const char *value = json_path_str(config_map, "data", key, NULL);
+    const char *value = json_str(config_map, "data", key);
     if (!value)
         return xasprintf("ConfigMap %s has no key %s. Set it to a chart version such as 9.9.1.", name, key);
     CLEANUP_BUF struct buf text = BUF_INIT(strlen(value) + 1);
@@ -185,11 +185,10 @@ struct target target_decide(const cJSON *core, const cJSON *config_map, const ch
                             const struct chart_listing *listing)
 {
     const cJSON *status = json_get(core, "status"), *spec = json_get(core, "spec", "version");
-    const char *type = json_str(spec, "type");
     struct semver begun = version_at(json_get(status, "upgrade"), "version");
     struct target target = {.running = version_at(status, "version"),
                             .goal = version_at(status, "targetVersion"),
-                            .is_unattended = type && !str_equal(type, "Static")};
+                            .is_unattended = spec_is_unattended(core)};
     target.next = is_move(&begun, &target.running) ? begun : target.running;
     if (!*target.goal.text)
         target.goal = target.next;

@@ -5,16 +5,11 @@
 #include "kube/object.h"
 #include "kube/pem.h"
 
-static const char *or_empty(const char *text)
-{
-    return text ? text : "";
-}
-
 /* The same in every render. An object with a random name is known by its place in its template. */
 static char *id_of(const struct chart_render *render, const struct chart_object *object)
 {
     CLEANUP_FREE char *scope = xasprintf("%s %s %s %s", object->api_version, object->kind,
-                                         or_empty(object->namespace), or_empty(object->hook));
+                                         object->namespace ?: "", object->hook ?: "");
     if (object->stability != CHART_RANDOM_NAME)
         return xasprintf("%s %s", scope, object->name);
     size_t place = 0;
@@ -65,8 +60,8 @@ cJSON *unstable_snapshot(const struct chart_render *render, const cJSON *const *
 /* In base64, or NULL if the manifest lacks the key. The caller frees it. */
 static char *secret_value(const cJSON *manifest, const char *key)
 {
-    const char *plain = json_path_str(manifest, "stringData", key, NULL);
-    return plain ? kube_base64_encode(plain) : xstrdup_or_null(json_path_str(manifest, "data", key, NULL));
+    const char *plain = json_str(manifest, "stringData", key);
+    return plain ? kube_base64_encode(plain) : xstrdup_or_null(json_str(manifest, "data", key));
 }
 
 cJSON *unstable_replaced_keys(const struct chart_render *render, const struct chart_object *secret,
@@ -78,7 +73,7 @@ cJSON *unstable_replaced_keys(const struct chart_render *render, const struct ch
         if (!present->string ||
             (secret->generated_keys && !json_has_str(secret->generated_keys, present->string)))
             continue;
-        CLEANUP_FREE char *value = secret_value(json_path(snapshot, "objects", id, NULL), present->string);
+        CLEANUP_FREE char *value = secret_value(json_get(snapshot, "objects", id), present->string);
         if (value && !str_equal(value, present->valuestring))
             json_append_str(keys, present->string);
     }

@@ -3,7 +3,10 @@
 
 #include "control/apply_step.h"
 #include "gitlab/release/names.h"
+#include "gitlab/release/plan/fields.h"
 #include "gitlab/release/plan/workload.h"
+#include "kube/manifest.h"
+#include "kube/spec_lists.h"
 #include "volume/decide/recover.h"
 #include "volume/deploy/sizes.h"
 #include "volume/earlier.h"
@@ -11,8 +14,7 @@
 
 static bool is_mounted(const struct object_set *plan, const struct release_object *claim)
 {
-    for (size_t i = 0; i < plan->count; i++) {
-        const struct release_object *object = plan->items[i];
+    EACH_OBJECT (object, plan) {
         if (!workload_is_kind(object->ref.resource) || !str_equal(object->namespace, claim->namespace))
             continue;
         CLEANUP_JSON cJSON *tree = release_object_tree(object);
@@ -61,8 +63,7 @@ bool volumes_need_lowering(const cJSON *desired_set, const cJSON *live_set, cons
 /* Whoever expands a PVC directly becomes the manager of its request. */
 static bool owns_request(const cJSON *live)
 {
-    return json_get(apply_step_entry(live, RELEASE_FIELD_MANAGER), "fieldsV1", "f:spec", "f:resources",
-                    "f:requests", "f:storage") != NULL;
+    return json_get(fields_ours(live), "f:spec", "f:resources", "f:requests", "f:storage") != NULL;
 }
 
 static bool is_lowered(const cJSON *tree, const cJSON *live)
@@ -93,13 +94,6 @@ static void keep_live_request(cJSON *wanted, const cJSON *live)
                   json_copy(volume_request(live)));
 }
 
-static struct object_set *form_of(const struct release_object *rendered, const cJSON *tree)
-{
-    struct object_set *form = object_set_make();
-    object_set_add(form, release_object_make(rendered->ref.resource, rendered->role, tree, false));
-    return form;
-}
-
 static void note_earlier_sizes(cJSON *tree, const cJSON *live)
 {
     const char *noted = kube_object_annotation(live, SIZES_EARLIER_ANNOTATION);
@@ -108,8 +102,7 @@ static void note_earlier_sizes(cJSON *tree, const cJSON *live)
             ? earlier_sizes_add(noted, kube_object_name(live), volume_size_text(volume_request(live)))
             : xstrdup_or_null(noted);
     if (sizes)
-        json_set_str(json_ensure_object(json_get(tree, "metadata"), "annotations"), SIZES_EARLIER_ANNOTATION,
-                     sizes);
+        kube_set_annotation(tree, SIZES_EARLIER_ANNOTATION, sizes);
 }
 
 struct object_set *volumes_keep_request(const struct release_object *claim, const cJSON *live,
@@ -132,7 +125,7 @@ struct object_set *volumes_keep_request(const struct release_object *claim, cons
     else if (skips_raise || skips_lowering)
         keep_live_request(tree, live);
     note_earlier_sizes(tree, live);
-    return form_of(claim, tree);
+    return object_set_of_form(claim, tree);
 }
 
 struct object_set *volumes_keep_templates(const struct release_object *statefulset, const cJSON *live,
@@ -141,15 +134,14 @@ struct object_set *volumes_keep_templates(const struct release_object *statefuls
     if (!kube_object_annotation(live, SIZES_EARLIER_ANNOTATION))
         return NULL;
     CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
-    JSON_EACH_MUTABLE (template, json_get(tree, "spec", "volumeClaimTemplates")) {
-        const cJSON *larger =
-            kube_object_find(json_get(live, "spec", "volumeClaimTemplates"), kube_object_name(template));
+    JSON_EACH_MUTABLE (template, kube_claim_templates(tree)) {
+        const cJSON *larger = kube_object_find(kube_claim_templates(live), kube_object_name(template));
         if (returns_to_earlier(template, larger, live, ret_warning))
             keep_live_request(template, larger);
     }
     if (!*ret_warning)
         return NULL;
-    struct object_set *kept = form_of(statefulset, tree);
+    struct object_set *kept = object_set_of_form(statefulset, tree);
     str_replace(&kept->items[0]->digest, statefulset->digest);
     kept->items[0]->is_autoscaled = statefulset->is_autoscaled;
     kept->items[0]->min_replicas = statefulset->min_replicas;
