@@ -193,12 +193,12 @@ static int read_tagged(const struct reader *reader, const yaml_event_t *event, c
                  {TAG("bool"), YAML_BOOL},
                  {TAG("int"), YAML_INT},
                  {TAG("float"), YAML_FLOAT}};
-    EACH (item, known, ARRAY_SIZE(known)) {
-        if (strcmp(tag, item->tag) != 0)
+    EACH (scalar, known, ARRAY_SIZE(known)) {
+        if (strcmp(tag, scalar->tag) != 0)
             continue;
         enum yaml_kind kind;
         CLEANUP_JSON cJSON *node = yaml_resolve(text, &kind);
-        bool fits = kind == item->kind || (kind == YAML_INT && item->kind == YAML_FLOAT);
+        bool fits = kind == scalar->kind || (kind == YAML_INT && scalar->kind == YAML_FLOAT);
         if (!node || !fits)
             return bad(reader, event, "'%.60s' does not match its tag", text);
         *ret = STEAL(node);
@@ -349,7 +349,7 @@ static int merge(struct reader *reader, const yaml_event_t *event, struct mappin
         return 0;
     }
     bool good = cJSON_IsArray(source);
-    JSON_EACH_MUTABLE (item, source)
+    JSON_EACH (item, source)
         good = good && cJSON_IsObject(item);
     if (!good)
         return bad(reader, event, "<< needs a mapping or a list of mappings");
