@@ -238,8 +238,8 @@ static void free_real(struct env *env)
     uv_close((uv_handle_t *)&real->idle, NULL);
     uv_close((uv_handle_t *)&real->trim, NULL);
     uv_close((uv_handle_t *)&real->gather, NULL);
-    for (size_t i = 0; i < ARRAY_SIZE(real->signals); i++)
-        uv_close((uv_handle_t *)&real->signals[i], NULL);
+    EACH_MUTABLE (watcher, real->signals, ARRAY_SIZE(real->signals))
+        uv_close((uv_handle_t *)watcher, NULL);
     while (uv_loop_close(&real->loop) == UV_EBUSY)
         uv_run(&real->loop, UV_RUN_ONCE);
     free(real);
@@ -289,9 +289,9 @@ struct env *env_real_make(void)
     ENSURE(uv_timer_init(&real->loop, &real->trim) == 0);
     ENSURE(uv_timer_start(&real->trim, on_trim, TRIM_EVERY_MS, TRIM_EVERY_MS) == 0);
     uv_unref((uv_handle_t *)&real->trim);
-    for (size_t i = 0; i < ARRAY_SIZE(real->signals); i++) {
-        ENSURE(uv_signal_init(&real->loop, &real->signals[i]) == 0);
-        real->signals[i].data = real;
+    EACH_MUTABLE (watcher, real->signals, ARRAY_SIZE(real->signals)) {
+        ENSURE(uv_signal_init(&real->loop, watcher) == 0);
+        watcher->data = real;
     }
     real->worker = real_worker_make(real);
     real->http = real_http_make(real);

@@ -126,10 +126,7 @@ static bool is_client_certificate_refused(const struct env_http *http)
 {
     static const char *const alerts[] = {"alert unknown ca", "alert bad certificate", "alert certificate ",
                                          "alert unsupported certificate"};
-    for (size_t i = 0; i < ARRAY_SIZE(alerts); i++)
-        if (strstr(http->error_text, alerts[i]))
-            return !http->is_download;
-    return false;
+    return !http->is_download && ANY(alert, alerts, ARRAY_SIZE(alerts), strstr(http->error_text, *alert));
 }
 
 static struct verdict judge(const struct env_http *http, CURLcode code)

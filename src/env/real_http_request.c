@@ -312,8 +312,8 @@ void http_address_done(struct http_address *address)
 {
     char *const texts[] = {address->base_url,    address->server_name, address->host,   address->prefix,
                            address->host_header, address->route,       address->problem};
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        free(texts[i]);
+    EACH (text, texts, ARRAY_SIZE(texts))
+        free(*text);
     *address = (struct http_address){0};
 }
 
