@@ -122,8 +122,6 @@ char *completion_answer(const struct option_program *program, int count, char *c
         add_values(&completions, options, next.value_of);
     else if (options && !equals)
         add_next_word(&completions, options, &next);
-    char *answer = xasprintf("%s:%d\n", completions.lines.overflowed ? "" : buf_text(&completions.lines),
-                             completions.offers_files ? 0 : 4);
-    buf_done(&completions.lines);
-    return answer;
+    CLEANUP_BUF struct buf lines = completions.lines;
+    return xasprintf("%s:%d\n", lines.overflowed ? "" : buf_text(&lines), completions.offers_files ? 0 : 4);
 }

@@ -59,7 +59,7 @@ char *hint_with_flags(const char *message)
         size_t length = strcspn(word + 1, " `(") + 1;
         const char *name = strchr(" `(", *word) ? word + 1 : word;
         buf_add(&text, word, length);
-        for (const struct client *client = clients; client < clients + ARRAY_SIZE(clients); client++) {
+        EACH (client, clients, ARRAY_SIZE(clients)) {
             if (!lacks_flags(client, name))
                 continue;
             add_flag(&text, "kubeconfig", given.kubeconfig);

@@ -107,7 +107,8 @@ static int edit_distance(const char *a, size_t a_length, const char *b, size_t b
     return rows[a_length % 3][b_length];
 }
 
-const char *option_suggest(const char *word, const char *const *names)
+/* The entry of names (NULL-terminated) nearest to word by edit distance, or NULL when none is near. */
+static const char *nearest_name(const char *word, const char *const *names)
 {
     size_t length = strlen(word);
     if (length == 0 || length > SUGGEST_WORD_MAX)
@@ -140,7 +141,7 @@ static const char *nearest_option(const struct option_program *program, const ch
             if (!spec->is_hidden && count < ARRAY_SIZE(names) - 1)
                 names[count++] = spec->name;
     names[count] = NULL;
-    return option_suggest(name, names);
+    return nearest_name(name, names);
 }
 
 static int unknown_option(const struct options *options, const char *shown, const char *name,
@@ -167,7 +168,7 @@ static int unknown_command(const struct option_program *program, const char *fam
         if (option_in_family(command, family))
             names[count++] = option_second_word(command, family);
     names[count] = NULL;
-    const char *near = option_suggest(word, names);
+    const char *near = nearest_name(word, names);
     const char *of = family ? family : "";
     const char *blank = family ? " " : "";
     if (near)
@@ -312,12 +313,8 @@ static int read_long(struct reader *reader, const char *argument, struct error *
     }
     if (!spec->value)
         return text ? add_flag_with_value(reader, spec, text, err) : add_use(reader, spec, NULL, err);
-    if (!text) {
-        int r = take_value(reader, spec, shown, &text, err);
-        if (r < 0)
-            return r;
-    }
-    return add_use(reader, spec, text, err);
+    int r = text ? 0 : take_value(reader, spec, shown, &text, err);
+    return r < 0 ? r : add_use(reader, spec, text, err);
 }
 
 /* `-A`, `-n NS`, `-nNS`, `-n=NS`, `-An NS`. */
@@ -335,20 +332,15 @@ static int read_letters(struct reader *reader, const char *argument, struct erro
             note_common(reader, spec);
             continue;
         }
-        int r;
         if (!spec->value) {
-            r = add_use(reader, spec, NULL, err);
+            int r = add_use(reader, spec, NULL, err);
             if (r < 0)
                 return r;
             continue;
         }
         const char *text = at[1] == '=' ? at + 2 : at + 1;
-        if (at[1] == '\0') {
-            r = take_value(reader, spec, shown, &text, err);
-            if (r < 0)
-                return r;
-        }
-        return add_use(reader, spec, text, err);
+        int r = at[1] ? 0 : take_value(reader, spec, shown, &text, err);
+        return r < 0 ? r : add_use(reader, spec, text, err);
     }
     return 0;
 }
@@ -424,21 +416,21 @@ static const struct option_command *command_of(const struct options *options)
  * its name, because the command may come later. This matches it with the command's own. */
 static void find_again(struct options *options)
 {
-    for (int i = 0; i < options->use_count; i++) {
-        const struct option_spec *spec = find_for(options, options->uses[i].spec->name);
-        ENSURE(!spec->value == !options->uses[i].spec->value);
-        options->uses[i].spec = spec;
+    EACH_MUTABLE (use, options->uses, options->use_count) {
+        const struct option_spec *spec = find_for(options, use->spec->name);
+        ENSURE(!spec->value == !use->spec->value);
+        use->spec = spec;
     }
 }
 
 static int check_applies(const struct options *options, struct error **err)
 {
-    for (int i = 0; i < options->use_count; i++) {
-        const struct option_spec *spec = options->uses[i].spec;
+    EACH (use, options->uses, options->use_count) {
+        const struct option_spec *spec = use->spec;
         if (!applies(spec, options->command))
             return error_set(err, ERROR_USAGE, "--%s is not an option of %s: see `%s %s --help`", spec->name,
                              command_of(options)->name, options->program->name, command_of(options)->name);
-        int r = spec->value ? check_choice(spec, options->uses[i].value, NULL, err) : 0;
+        int r = spec->value ? check_choice(spec, use->value, NULL, err) : 0;
         if (r < 0)
             return r;
     }
@@ -499,9 +491,9 @@ static int answer_completion(struct options *options, struct error **err)
 static int answer_version(struct options *options, struct error **err)
 {
     const char *format = NULL;
-    for (int i = 0; i < options->use_count; i++)
-        if (str_equal(options->uses[i].spec->name, "output"))
-            format = options->uses[i].value;
+    EACH (use, options->uses, options->use_count)
+        if (str_equal(use->spec->name, "output"))
+            format = use->value;
     if (format && !str_equal(format, "json"))
         return error_set(err, ERROR_USAGE, "version has no format %s: use -o json, or omit -o", format);
     options->answer = format ? option_version_json() : option_version_text(options->program);
@@ -612,12 +604,10 @@ struct options *option_main(const struct option_program *program, int argc, char
     /* A text longer than the buffer is written by fputs() already, so both calls can fail. */
     bool is_written = fputs(options->answer, stdout) >= 0;
     is_written = fflush(stdout) == 0 && is_written;
-    if (!is_written && errno != EPIPE) {
+    bool has_failed = !is_written && errno != EPIPE;
+    if (has_failed)
         fprintf(stderr, "%s: cannot write to stdout: %s\n", program->name, strerror(errno));
-        *ret_exit = 1;
-        return NULL;
-    }
-    *ret_exit = 0;
+    *ret_exit = has_failed ? 1 : 0;
     return NULL;
 }
 
@@ -661,6 +651,14 @@ static const struct option_spec *spec_of(const struct options *options, const ch
     return spec;
 }
 
+static const struct option_use *last_use(const struct options *options, const struct option_spec *spec)
+{
+    for (int i = options->use_count; i-- > 0;)
+        if (options->uses[i].spec == spec)
+            return &options->uses[i];
+    return NULL;
+}
+
 static const char *default_of(const struct options *options, const struct option_spec *spec)
 {
     const char *value = spec->variable ? options->variable(spec->variable) : NULL;
@@ -671,29 +669,23 @@ bool option_flag(const struct options *options, const char *name)
 {
     const struct option_spec *spec = spec_of(options, name);
     PRE(!spec->value);
-    for (int i = options->use_count; i-- > 0;)
-        if (options->uses[i].spec == spec)
-            return options->uses[i].value == NULL;
+    const struct option_use *use = last_use(options, spec);
+    if (use)
+        return use->value == NULL;
     return options->alias && str_equal(options->alias->flag, name);
 }
 
 bool option_is_given(const struct options *options, const char *name)
 {
-    const struct option_spec *spec = spec_of(options, name);
-    for (int i = 0; i < options->use_count; i++)
-        if (options->uses[i].spec == spec)
-            return true;
-    return false;
+    return last_use(options, spec_of(options, name)) != NULL;
 }
 
 const char *option_text(const struct options *options, const char *name)
 {
     const struct option_spec *spec = spec_of(options, name);
     PRE(spec->value);
-    for (int i = options->use_count; i-- > 0;)
-        if (options->uses[i].spec == spec)
-            return options->uses[i].value;
-    return default_of(options, spec);
+    const struct option_use *use = last_use(options, spec);
+    return use ? use->value : default_of(options, spec);
 }
 
 int option_count(const struct options *options, const char *name)
@@ -701,8 +693,8 @@ int option_count(const struct options *options, const char *name)
     const struct option_spec *spec = spec_of(options, name);
     PRE(spec->value);
     int count = 0;
-    for (int i = 0; i < options->use_count; i++)
-        count += options->uses[i].spec == spec;
+    EACH (use, options->uses, options->use_count)
+        count += use->spec == spec;
     return count > 0 ? count : default_of(options, spec) != NULL;
 }
 
@@ -710,9 +702,9 @@ const char *option_text_at(const struct options *options, const char *name, int 
 {
     PRE(index >= 0 && index < option_count(options, name));
     const struct option_spec *spec = spec_of(options, name);
-    for (int i = 0; i < options->use_count; i++)
-        if (options->uses[i].spec == spec && index-- == 0)
-            return options->uses[i].value;
+    EACH (use, options->uses, options->use_count)
+        if (use->spec == spec && index-- == 0)
+            return use->value;
     return default_of(options, spec);
 }
 

@@ -157,8 +157,6 @@ char *option_man_text(const struct option_program *program);
 char *option_version_text(const struct option_program *program);
 /* In the form of `kubectl version --client -o json`. */
 char *option_version_json(void);
-/* The entry of names (NULL-terminated) nearest to word by edit distance, or NULL when none is near. */
-const char *option_suggest(const char *word, const char *const *names);
 /* command is one of family ("resize" has "resize plan"); family NULL: any is. And its word behind that. */
 bool option_in_family(const struct option_command *command, const char *family);
 const char *option_second_word(const struct option_command *command, const char *family);

@@ -106,6 +106,12 @@ void out_say(struct out *out, const char *line)
     (void)out_flush(out, NULL);
 }
 
+void out_sayf(struct out *out, const char *format, ...)
+{
+    CLEANUP_FREE char *line = FORMAT_ARGUMENTS(format);
+    out_say(out, line);
+}
+
 void out_done(struct out *out)
 {
     buf_done(&out->text);

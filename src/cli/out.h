@@ -25,4 +25,5 @@ bool out_is_read(struct out *out);
 int out_flush(struct out *out, struct error **err);
 /* A line for people, escaped and written at once. What fails is remembered. */
 void out_say(struct out *out, const char *line);
+__attribute__((format(printf, 2, 3))) void out_sayf(struct out *out, const char *format, ...);
 void out_done(struct out *out);

@@ -53,8 +53,8 @@ struct sheet_table *sheet_table_make(const struct sheet *sheet)
     struct sheet_table *table = xcalloc(1, sizeof *table);
     table->held = BUF_INIT(HELD_BYTES_MAX);
     table->tones = BUF_INIT(HELD_BYTES_MAX);
-    for (size_t i = 0; i < sheet->count; i++)
-        table->is_short |= sheet->look.format == SHEET_SHORT && sheet->columns[i].short_place > 0;
+    if (sheet->look.format == SHEET_SHORT)
+        table->is_short = ANY(column, sheet->columns, sheet->count, column->short_place > 0);
     unsigned bit = sheet->look.format == SHEET_WIDE ? IN_WIDE : IN_TABLE;
     for (size_t i = 0; i < sheet->count; i++) {
         const struct sheet_column *column = &sheet->columns[i];
@@ -316,15 +316,16 @@ static void mark_day(struct sheet *sheet, int64_t at_us)
 void sheet_table_row(struct sheet *sheet, const struct sheet_cell *cells)
 {
     struct sheet_table *table = sheet->table;
-    for (size_t i = 0; sheet->look.format == SHEET_SHORT && i < table->count; i++)
-        if (table->shown[i].column->type == SHEET_TIME && cells[table->shown[i].index].is_set)
-            mark_day(sheet, cells[table->shown[i].index].number);
-    EACH_MUTABLE (item, table->shown, table->count) {
-        const struct sheet_cell *cell = &cells[item->index];
+    if (sheet->look.format == SHEET_SHORT)
+        EACH (shown, table->shown, table->count)
+            if (shown->column->type == SHEET_TIME && cells[shown->index].is_set)
+                mark_day(sheet, cells[shown->index].number);
+    EACH_MUTABLE (shown, table->shown, table->count) {
+        const struct sheet_cell *cell = &cells[shown->index];
         size_t start = table->held.length;
-        hold_cell(sheet, item->column, cell);
+        hold_cell(sheet, shown->column, cell);
         if (!table->is_streaming)
-            measure(item, buf_text(&table->held) + start);
+            measure(shown, buf_text(&table->held) + start);
         buf_add_char(&table->held, '\0');
         buf_add_char(&table->tones, (char)cell->tone);
     }
@@ -355,8 +356,8 @@ void sheet_table_end(struct sheet *sheet)
     if (table->is_short && !table->is_streaming)
         leave_out_constant_columns(table);
     sheet_table_release(sheet);
-    EACH (item, table->shown, table->count)
-        free(item->first);
+    EACH (shown, table->shown, table->count)
+        free(shown->first);
     buf_done(&table->held);
     buf_done(&table->tones);
     free(table);

@@ -22,6 +22,12 @@ void warnings_print(void *context, const char *message)
     fprintf(stderr, "Warning: %s\n", buf_text(&text));
 }
 
+void warnings_printf(struct warnings *warnings, const char *format, ...)
+{
+    CLEANUP_FREE char *message = FORMAT_ARGUMENTS(format);
+    warnings_print(warnings, message);
+}
+
 void warnings_done(struct warnings *warnings)
 {
     json_delete(STEAL(warnings->shown));

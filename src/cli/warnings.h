@@ -11,4 +11,6 @@ struct warnings {
 
 /* context is a struct warnings, initially zero. */
 void warnings_print(void *context, const char *message);
+__attribute__((format(printf, 2, 3))) void warnings_printf(struct warnings *warnings, const char *format,
+                                                           ...);
 void warnings_done(struct warnings *warnings);
