@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/edit.h"
 
+#include "base/json_make.h"
 #include "base/redact.h"
 #include "base/sha256.h"
 #include "base/time_text.h"
@@ -10,6 +11,7 @@
 #include "ctl/shared/other_tools/other_tools.h"
 #include "ctl/shared/write.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/rules/turn.h"
 
 enum { TEXT_MAX = 1 << 16, ARGUMENT_BYTES_MAX = 1000 };
@@ -23,26 +25,19 @@ struct edit {
     const char *result; /* for the user */
 };
 
-static const cJSON *containers_of(const cJSON *set, size_t list)
+static const cJSON *containers_of(const cJSON *set, const char *list)
 {
-    return json_get(set, "spec", "template", "spec", container_lists[list]);
-}
-
-static bool is_paused(const cJSON *set)
-{
-    return json_bool_or(json_get(set, "spec", "updateStrategy"), "pause", false);
+    return json_get(set, "spec", "template", "spec", list);
 }
 
 static int check_container(const cJSON *set, const char *wanted, struct error **err)
 {
     CLEANUP_BUF struct buf names = BUF_INIT(TEXT_MAX);
-    for (size_t i = 0; i < ARRAY_SIZE(container_lists); i++) {
-        JSON_EACH (container, containers_of(set, i)) {
-            const char *name = json_str(container, "name");
-            if (str_equal(wanted, name) || str_equal(wanted, "*"))
-                return 0;
-            buf_addf(&names, "%s%s", names.length > 0 ? ", " : "", name ? name : "?");
-        }
+    JSON_EACH_OF_TWO (container, containers_of(set, "containers"), containers_of(set, "initContainers")) {
+        const char *name = json_str(container, "name");
+        if (str_equal(wanted, name) || str_equal(wanted, "*"))
+            return 0;
+        buf_addf(&names, "%s%s", names.length > 0 ? ", " : "", name ? name : "?");
     }
     return error_set(err, ERROR_REFUSED, "NeoSet %s has no container %s: choose from %s",
                      kube_object_name(set), wanted, buf_text(&names));
@@ -80,8 +75,8 @@ static cJSON *template_patch(const struct edit *edit, const cJSON *set)
     if (!edit->images && !str_equal(restarted_at, edit->restarted_at))
         json_add_str(json_add_object(json_add_object(patch, "metadata"), "annotations"), EDIT_RESTARTED_AT,
                      edit->restarted_at);
-    for (size_t i = 0; i < ARRAY_SIZE(container_lists); i++) {
-        const cJSON *live = containers_of(set, i);
+    EACH (list, container_lists, ARRAY_SIZE(container_lists)) {
+        const cJSON *live = containers_of(set, *list);
         if (!live)
             continue;
         CLEANUP_JSON cJSON *containers = json_copy(live);
@@ -91,7 +86,7 @@ static cJSON *template_patch(const struct edit *edit, const cJSON *set)
                 json_set_str(container, "image", image);
         }
         if (!json_equal(live, containers))
-            json_add_item(json_ensure_object(patch, "spec"), container_lists[i], STEAL(containers));
+            json_add_item(json_ensure_object(patch, "spec"), *list, STEAL(containers));
     }
     return patch;
 }
@@ -104,13 +99,13 @@ static bool is_edited(void *context, const cJSON *set)
 
 static void add_image_changes(cJSON *detail, const struct edit *edit, const cJSON *set)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(container_lists); i++) {
-        JSON_EACH (container, containers_of(set, i)) {
+    EACH (list, container_lists, ARRAY_SIZE(container_lists)) {
+        JSON_EACH (container, containers_of(set, *list)) {
             const char *image = wanted_image(edit, container), *old = json_str(container, "image");
             if (!image || str_equal(image, old))
                 continue;
             CLEANUP_FREE char *path =
-                xasprintf("spec.template.spec.%s[%s].image", container_lists[i], json_str(container, "name"));
+                xasprintf("spec.template.spec.%s[%s].image", *list, json_str(container, "name"));
             change_add_path(detail, path, old, image);
         }
     }
@@ -127,8 +122,7 @@ static int fill_edit(void *context, const cJSON *set, struct step_request *reque
     request->fingerprint = hex_encode(digest, sizeof digest);
     request->reason = xasprintf("%s: %s", request->name, edit->action);
     request->go_to = xstrdup(edit->action);
-    request->body = json_new_object();
-    json_add_item(json_add_object(request->body, "spec"), "template", template_patch(edit, set));
+    request->body = json_make("{spec: {template: %p}}", template_patch(edit, set));
     request->operation_detail = json_new_object();
     add_image_changes(request->operation_detail, edit, set);
     return 0;
@@ -150,11 +144,8 @@ static void tell_next(const struct ctl_server *server, const char *name, const c
                       name, server->namespace);
     cached_set_free(fact);
     intern_free(pool);
-    if (is_paused(set))
-        hint_add_line(text, "the NeoSet is paused; to resume: neosetctl resume %s -n %s", name,
-                      server->namespace);
-    else
-        hint_add_line(text, "to watch: neosetctl status %s -n %s -w", name, server->namespace);
+    bool is_paused = json_bool_or(json_get(set, "spec", "updateStrategy"), "pause", false);
+    ctl_add_hint_after_write(text, name, server->namespace, is_paused);
 }
 
 static int run(struct ctl_server *server, const char *name, struct edit *edit, bool is_dry, struct out *out,

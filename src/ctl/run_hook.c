@@ -107,7 +107,8 @@ static int choose_size(struct run *run, struct error **err)
 {
     const struct ctl_server *server = run->wanted->server;
     int r = 0;
-    cJSON_ArrayForEach (run->body, run->hook.pods) {
+    JSON_EACH (pod, run->hook.pods) {
+        run->body = pod;
         const struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
                                                     .method = "POST",
                                                     .resource = KUBE_POD,

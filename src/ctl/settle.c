@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/settle.h"
+#include "base/json_make.h"
 #include "ctl/shared/session.h"
 #include "journal/reader.h"
 #include "kube/object.h"
@@ -121,7 +122,8 @@ int ctl_settle_find(struct audit *journals, const char *namespace, const struct 
 
 /* --- the annotation ------------------------------------------------------------------------------------- */
 
-char *ctl_settle_text(const struct ctl_settle *settle)
+/* The annotation's value. The caller frees it. */
+static char *annotation_text(const struct ctl_settle *settle)
 {
     CLEANUP_FREE char *who = ctl_identity();
     return xasprintf("%s=%s; %s: %s", settle->key, settle->as, who, settle->reason);
@@ -129,17 +131,15 @@ char *ctl_settle_text(const struct ctl_settle *settle)
 
 static bool is_said(void *context, const cJSON *object)
 {
-    CLEANUP_FREE char *text = ctl_settle_text(context);
+    CLEANUP_FREE char *text = annotation_text(context);
     return str_equal(kube_object_annotation(object, STEP_SETTLE_ANNOTATION), text);
 }
 
 static int fill(void *context, const cJSON *, struct step_request *request, struct error **)
 {
     const struct ctl_settle *settle = context;
-    CLEANUP_FREE char *text = ctl_settle_text(settle);
-    request->body = json_new_object();
-    cJSON *annotations = json_add_object(json_add_object(request->body, "metadata"), "annotations");
-    json_add_str(annotations, STEP_SETTLE_ANNOTATION, text);
+    CLEANUP_FREE char *text = annotation_text(settle);
+    request->body = json_make("{metadata: {annotations: {%s: %s}}}", STEP_SETTLE_ANNOTATION, text);
     request->fingerprint = xasprintf("settle=%s", text);
     request->reason = xasprintf("%s: step %s is %s", request->name, settle->key, settle->as);
     request->come_from = xstrdup("in doubt");

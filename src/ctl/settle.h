@@ -27,8 +27,6 @@ int ctl_settle_check(const struct ctl_settle *settle, struct error **err);
  * reader. */
 int ctl_settle_find(struct audit *journals, const char *namespace, const struct ctl_settle *settle,
                     struct error **err);
-/* The annotation's value. The caller frees it. */
-char *ctl_settle_text(const struct ctl_settle *settle);
 /* Errors: as ctl_settle_check and ctl_write. */
 int ctl_settle(struct ctl_server *server, const struct ctl_settle *settle, enum ctl_written *ret,
                struct error **err);

@@ -22,9 +22,8 @@ static bool is_skipped(void *context, const cJSON *set)
 /* The mark, "REVISION/NUMBER", names one rollout, and the controller ignores it for any other. So if the
  * template has changed since choose_mark(), the annotation skips nothing, and the NeoSet need not be checked
  * again before this write. */
-static int fill_skip(void *context, const cJSON *set, struct step_request *request, struct error **err)
+static int fill_skip(void *context, const cJSON *, struct step_request *request, struct error **)
 {
-    (void)set, (void)err;
     const struct skip *skip = context;
     CLEANUP_FREE char *value =
         xasprintf("%s%s%s", skip->mark, skip->user ? " " : "", skip->user ? skip->user : "");
@@ -50,8 +49,7 @@ static int choose_mark(struct ctl_server *server, const struct set_view *set, ch
         return error_set(err, ERROR_REFUSED,
                          "NeoSet %s has no rollout: deploy the template first, then skip its order",
                          set->name);
-    CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
-    int r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
+    int r = ctl_list_revisions(server, &revisions, err);
     if (r < 0)
         return r;
     *ret = ctl_mark_of_template(set->object, revisions);
@@ -81,12 +79,9 @@ int ctl_skip_order(struct ctl_server *server, const char *name, struct out *out,
     r = ctl_write(server, name, &change, &written, err);
     if (r < 0)
         return r;
-    CLEANUP_FREE char *done =
-        xasprintf("neoset/%s %sskips its order for revision %.*s; the next template follows the order again",
+    hint_add_line(&out->text,
+                  "neoset/%s %sskips its order for revision %.*s; the next template follows the order again",
                   name, written == CTL_ALREADY ? "already " : "", (int)strcspn(mark, "/"), mark);
-    hint_add_line(&out->text, "%s", done);
-    hint_add_line(&out->text, "%s: neosetctl %s %s -n %s%s",
-                  set.is_paused ? "the NeoSet is paused; to resume" : "to watch",
-                  set.is_paused ? "resume" : "status", name, server->namespace, set.is_paused ? "" : " -w");
+    ctl_add_hint_after_write(&out->text, name, server->namespace, set.is_paused);
     return 0;
 }

@@ -61,23 +61,22 @@ static void warn_of_starting_pod(struct ctl_server *server, const struct set_vie
     EACH (standing, standings->items, standings->count) {
         if (!standing->is_starting || !changes_pod(forecast, standing->pod->name))
             continue;
-        CLEANUP_FREE char *line =
-            xasprintf("%s is still starting, and may be upgrading its data; " NEOSET_UNDO_WARNING
-                      ". Read its log: kubectl logs --all-containers %s -n %s",
-                      standing->pod->name, standing->pod->name, set->namespace);
-        warnings_print(&server->warnings, line);
+        warnings_printf(&server->warnings,
+                        "%s is still starting, and may be upgrading its data; " NEOSET_UNDO_WARNING
+                        ". Read its log: kubectl logs --all-containers %s -n %s",
+                        standing->pod->name, standing->pod->name, set->namespace);
         return;
     }
 }
 
 static void warn_of_outage(struct ctl_server *server, const struct set_view *set)
 {
-    CLEANUP_FREE char *line =
-        xasprintf("no pod is Ready, so the rollback restarts running pods 20 s apart, without beforeUpdate. "
-                  "It spares the last one, and halts if a restarted pod fails. If the release is not the "
-                  "cause, stop it: neosetctl pause %s -n %s",
-                  set->name, set->namespace);
-    warnings_print(&server->warnings, line);
+    warnings_printf(
+        &server->warnings,
+        "no pod is Ready, so the rollback restarts running pods 20 s apart, without beforeUpdate. "
+        "It spares the last one, and halts if a restarted pod fails. If the release is not the "
+        "cause, stop it: neosetctl pause %s -n %s",
+        set->name, set->namespace);
 }
 
 /* The first obstacle that the planner expects. NULL if there is none, or the pods cannot be listed. */
@@ -129,9 +128,8 @@ static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, con
     ctl_leader_done(&leader);
     if (!obstacle)
         return;
-    CLEANUP_FREE char *line = xasprintf("the rollback will wait: %s. See `neosetctl why %s -n %s`", obstacle,
-                                        set.name, set.namespace);
-    warnings_print(&server->warnings, line);
+    warnings_printf(&server->warnings, "the rollback will wait: %s. See `neosetctl why %s -n %s`", obstacle,
+                    set.name, set.namespace);
 }
 
 /* Helm and Kustomize prune a ConfigMap or Secret once a release has replaced it with one of another name. */
@@ -141,22 +139,19 @@ static void warn_of_pruned_config(struct ctl_server *server, const cJSON *set, c
     CLEANUP_JSON cJSON *known = template_required_config(present);
     CLEANUP_JSON cJSON *needed = template_required_config(undo->template_text);
     CLEANUP_FREE char *tool_undo = undo_command_of_tool(set);
-    JSON_EACH (item, needed) {
-        const char *text = item->valuestring, *name = strchr(text, '/') + 1;
+    JSON_EACH (config, needed) {
+        const char *text = config->valuestring, *name = strchr(text, '/') + 1;
         if (json_has_str(known, text))
             continue;
         bool is_secret = str_starts_with(text, "secret/");
-        CLEANUP_FREE char *path =
-            kube_path(is_secret ? KUBE_SECRET : KUBE_CONFIGMAP, server->namespace, name, NULL);
-        CLEANUP_JSON cJSON *object = NULL;
-        if (ctl_get(server, path, text, &object, NULL) != -ERROR_NOT_FOUND)
+        if (ctl_check_exists(server, is_secret ? KUBE_SECRET : KUBE_CONFIGMAP, server->namespace, name) !=
+            -ERROR_NOT_FOUND)
             continue;
         CLEANUP_FREE char *remedy = tool_undo ? xasprintf("To restore both, run: %s", tool_undo)
                                               : xstrdup("Create it again, or deploy the earlier manifests");
-        CLEANUP_FREE char *line =
-            xasprintf("revision %" PRId64 " needs %s, which does not exist, so its pods cannot start. %s",
-                      undo->number, text, remedy);
-        warnings_print(&server->warnings, line);
+        warnings_printf(&server->warnings,
+                        "revision %" PRId64 " needs %s, which does not exist, so its pods cannot start. %s",
+                        undo->number, text, remedy);
     }
 }
 
@@ -165,11 +160,11 @@ static void warn_of_helm(struct ctl_server *server, const struct undo_advice *ad
 {
     if (!advice->uses_helm)
         return;
-    CLEANUP_FREE char *line =
-        xasprintf("Helm does not learn of an undo. It can record the bad release as deployed, and roll back "
-                  "to it later. So run `%s` afterwards%s",
-                  advice->command, advice->caveat);
-    warnings_print(&server->warnings, line);
+    warnings_printf(
+        &server->warnings,
+        "Helm does not learn of an undo. It can record the bad release as deployed, and roll back "
+        "to it later. So run `%s` afterwards%s",
+        advice->command, advice->caveat);
 }
 
 static int check_configuration(struct ctl_server *server, const struct ctl_undo *undo, struct error **err)
@@ -185,11 +180,10 @@ static int check_configuration(struct ctl_server *server, const struct ctl_undo 
             undo->number, advice->hash, advice->command, advice->caveat);
     if (!advice->hash)
         return 0;
-    CLEANUP_FREE char *line =
-        xasprintf("undo restores the annotation %s, but not the ConfigMap or Secret behind "
-                  "it. Restore that with `%s`",
-                  advice->hash, advice->command);
-    warnings_print(&server->warnings, line);
+    warnings_printf(&server->warnings,
+                    "undo restores the annotation %s, but not the ConfigMap or Secret behind "
+                    "it. Restore that with `%s`",
+                    advice->hash, advice->command);
     return 0;
 }
 
@@ -269,14 +263,13 @@ static int check_group(struct ctl_server *server, const cJSON *set, const cJSON 
                 name, name, server->namespace, own, undo->number);
         if (!has_image && is_rolling_back(other, revisions))
             continue;
-        bool is_certain = has_image || json_path(other, "status", "turn", "awaited", own, NULL);
+        bool is_certain = has_image || json_get(other, "status", "turn", "awaited", own);
         if (!is_certain && (left->child || !has_gone_forward(other)))
             continue;
-        CLEANUP_FREE char *line =
-            xasprintf("NeoSet %s %s this release. To roll it back too: neosetctl undo %s -n %s%s", name,
-                      is_certain ? "still has" : "may still have", name, server->namespace,
-                      is_certain ? "" : " (try --dry-run first)");
-        warnings_print(&server->warnings, line);
+        warnings_printf(&server->warnings,
+                        "NeoSet %s %s this release. To roll it back too: neosetctl undo %s -n %s%s", name,
+                        is_certain ? "still has" : "may still have", name, server->namespace,
+                        is_certain ? "" : " (try --dry-run first)");
     }
     return 0;
 }
@@ -287,13 +280,12 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
                            struct ctl_undo *ret, struct error **err)
 {
     CLEANUP_JSON cJSON *set = NULL, *revisions = NULL;
-    CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
     int64_t number = 0;
     int r = option_number(options, "to-revision", INT64_MAX, &number, err);
     if (r == 0)
         r = ctl_get_set(server, name, &set, err);
     if (r == 0)
-        r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
+        r = ctl_list_revisions(server, &revisions, err);
     if (r == 0)
         r = ctl_undo_choose(set, revisions, number, ret, err);
     if (r == 0 && !option_flag(options, "config-restored"))
@@ -329,11 +321,7 @@ static void tell_undo(struct buf *text, const char *name, const char *namespace,
         buf_add_text(text, "nothing was written (--dry-run)\n");
         return;
     }
-    CLEANUP_FREE char *next =
-        undo->is_paused
-            ? xasprintf("the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace)
-            : xasprintf("to watch: neosetctl status %s -n %s -w", name, namespace);
-    hint_add_line(text, "%s", next);
+    ctl_add_hint_after_write(text, name, namespace, undo->is_paused);
     if (undo->from_number > 0)
         hint_add_line(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64, name,
                       namespace, undo->from_number);
@@ -351,10 +339,9 @@ int ctl_roll_back(struct ctl_server *server, const char *name, const struct opti
     if (r == 0 && ((is_dry && !undo.is_there) || written == CTL_WRITTEN)) {
         tell_undo(&out->text, name, server->namespace, &undo, is_dry);
     } else if (r == 0) {
-        CLEANUP_FREE char *there = xasprintf("neoset/%s already has the template of revision %" PRId64
-                                             " (%s): nothing was written\n",
-                                             name, undo.number, undo.name);
-        buf_add_text(&out->text, there);
+        buf_addf(&out->text,
+                 "neoset/%s already has the template of revision %" PRId64 " (%s): nothing was written\n",
+                 name, undo.number, undo.name);
         if (!option_text(options, "to-revision"))
             hint_add_line(&out->text,
                           "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER", name,

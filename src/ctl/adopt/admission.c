@@ -21,9 +21,7 @@ struct preview {
     struct cached_set *set;
 };
 
-static void warn(const struct preview *preview, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-static void warn(const struct preview *preview, const char *format, ...)
+static __attribute__((format(printf, 2, 3))) void warn(const struct preview *preview, const char *format, ...)
 {
     CLEANUP_FREE char *warning = FORMAT_ARGUMENTS(format);
     warnings_print(&preview->adoption->wanted->server->warnings, warning);

@@ -5,6 +5,8 @@
  * StatefulSet exists (volume/claim_protection.h). */
 #include "ctl/adopt/internal.h"
 
+#include "ctl/shared/errors.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/rules/selector.h"
 #include "volume/claim_protection.h"
 #include "volume/decide/decide.h"
@@ -17,16 +19,11 @@
 
 enum { PROTECTIONS_MAX = 10 };
 
-static const cJSON *templates_of(const struct sight *sight)
-{
-    return json_get(sight->set, "spec", "volumeClaimTemplates");
-}
-
 static int list_claims(const struct adoption *adoption, const struct sight *sight, cJSON **ret,
                        struct error **err)
 {
     struct ctl_server *server = adoption->wanted->server;
-    if (cJSON_GetArraySize(templates_of(sight)) == 0)
+    if (cJSON_GetArraySize(kube_claim_templates(sight->set)) == 0)
         return 0;
     return ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", ret, err);
 }
@@ -51,12 +48,6 @@ static bool is_of_template(const struct sight *sight, const cJSON *template, con
            kube_object_find(sight->pods, name + strlen(volume) + 1);
 }
 
-/* The API server, RBAC or admission has said no, so another attempt would not help. */
-static bool is_rejection(int result)
-{
-    return result == -ERROR_FORBIDDEN || result == -ERROR_INVALID || result == -ERROR_REFUSED;
-}
-
 /* --- protection from Argo CD ---------------------------------------------------------------------------- */
 
 static int protect(struct adoption *adoption, const cJSON *set, const cJSON *claim, cJSON *annotations,
@@ -75,7 +66,7 @@ static int protect_all(struct adoption *adoption, const struct sight *sight, boo
 {
     CLEANUP_JSON cJSON *claims = NULL;
     int r = list_claims(adoption, sight, &claims, err);
-    JSON_EACH (template, templates_of(sight)) {
+    JSON_EACH (template, kube_claim_templates(sight->set)) {
         JSON_EACH (claim, claims) {
             cJSON *missing =
                 r == 0 && is_of_template(sight, template, claim) ? claim_protection_missing(claim) : NULL;
@@ -97,7 +88,7 @@ int adoption_protect_claims(struct adoption *adoption, const struct sight *sight
         r = error_set(&own, ERROR_REFUSED, "another client or a webhook keeps removing the annotations");
     if (r == 0)
         return 0;
-    if (!is_rejection(r))
+    if (!ctl_is_refusal(r))
         return error_set(err, (enum error_code) - r, "%s", error_text(own));
     if (gitops_is_argo_cd(sight->set))
         return error_set(
@@ -138,7 +129,7 @@ static int end_retention(struct adoption *adoption, const struct sight *sight, c
     request->body = patch;
     CLEANUP_ERROR struct error *own = NULL;
     int r = adoption_send(adoption, request, ret_again, &own);
-    if (is_rejection(r))
+    if (ctl_is_refusal(r))
         name_retained(adoption, claim, error_text(own));
     else if (r < 0)
         return error_set(err, (enum error_code) - r, "%s", error_text(own));
@@ -210,11 +201,11 @@ static void add_expansion(const struct adoption *adoption, const struct sight *s
     if (!obstacle && decision.outcome != VOLUME_GROW && !decision.awaits_binding)
         obstacle = volume_decision_words(&decision);
     if (obstacle) {
-        CLEANUP_FREE char *warning =
-            xasprintf("NeoSet %s will not be Ready, because it cannot expand PVC %s to the size of its claim "
-                      "template: %s",
-                      adoption->wanted->name, kube_object_name(claim), obstacle);
-        warnings_print(&adoption->wanted->server->warnings, warning);
+        warnings_printf(
+            &adoption->wanted->server->warnings,
+            "NeoSet %s will not be Ready, because it cannot expand PVC %s to the size of its claim "
+            "template: %s",
+            adoption->wanted->name, kube_object_name(claim), obstacle);
         return;
     }
     add(rows, xasprintf("PVC %s will be expanded from %s to %s, the size of its claim template%s", item->name,
@@ -232,7 +223,7 @@ void adoption_add_irreversible(const struct adoption *adoption, const struct sig
     if (cJSON_GetArraySize(claims) > 0)
         (void)ctl_list(adoption->wanted->server, KUBE_CLASS, NULL, NULL, "StorageClasses", &classes, NULL);
     size_t before = rows->count;
-    JSON_EACH (template, templates_of(sight)) {
+    JSON_EACH (template, kube_claim_templates(sight->set)) {
         const char *size_text = growth_request(template);
         if (unlisted && size_text && kube_object_name(template))
             add(rows, xasprintf("any PVC %s-%s-N that is smaller than %s will be expanded (not checked: %s)",

@@ -14,18 +14,19 @@ static const cJSON *find_closed_gate(const struct adoption *adoption, const stru
                                      const cJSON *set, cJSON **ret_patch)
 {
     struct intern *pool = intern_make();
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
+    const cJSON *found = NULL;
+    JSON_EACH (pod, sight->pods) {
         struct cached_pod *cached = pod_is_live_member(set, pod) ? cached_pod_make(pool, pod) : NULL;
-        bool is_closed = cached && cached->has_gate && cached->gate != IS_TRUE;
-        if (is_closed)
+        if (cached && cached->has_gate && cached->gate != IS_TRUE) {
             *ret_patch = body_open_gate(cached, NULL, NULL, adoption_server_us(adoption));
+            found = pod;
+        }
         cached_pod_free(cached);
-        if (is_closed)
+        if (found)
             break;
     }
     intern_free(pool);
-    return pod;
+    return found;
 }
 
 int cleanup_try_gate(struct adoption *adoption, const struct sight *sight, struct error **err)

@@ -6,6 +6,7 @@
  * label that its status names, and only then does it get its own strategy. */
 #include "ctl/adopt/internal.h"
 
+#include "base/json_make.h"
 #include "kube/manifest.h"
 #include "neoset/model/bodies/body.h"
 
@@ -43,10 +44,9 @@ int handover_check_backup(const struct adoption *adoption, const struct sight *s
     if (!adoption->seen && had_pods && pods_are_gone(set, sight->pods))
         return error_set(err, ERROR_REFUSED,
                          "neither set nor any pod of %s exists, so it may have been deleted on purpose. To "
-                         "start it again, "
-                         "apply its manifest and rerun this command; `neosetctl adopt --undo %s -n %s "
-                         "--dry-run -o yaml` prints the backup, which may be outdated. "
-                         "To leave it deleted, run `kubectl delete controllerrevision %s -n %s`",
+                         "start it again, apply its manifest and rerun this command; `neosetctl adopt --undo "
+                         "%s -n %s --dry-run -o yaml` prints the backup, which may be outdated. To leave it "
+                         "deleted, run `kubectl delete controllerrevision %s -n %s`",
                          name, name, namespace, kube_object_name(sight->kept), namespace);
     JSON_EACH (pod, sight->pods) {
         const char *problem = runs_other_template(sight, pod) ? "does not run the template"
@@ -83,13 +83,6 @@ static int drop_left_overs(struct adoption *adoption, const struct sight *sight,
     return 0;
 }
 
-static cJSON *on_delete_strategy(void)
-{
-    cJSON *strategy = json_new_object();
-    json_add_str(strategy, "type", "OnDelete");
-    return strategy;
-}
-
 int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
@@ -107,11 +100,10 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
                       xasprintf("StatefulSet %s created, with the strategy OnDelete for now", name));
     migration_protect_from_helm(set); /* the backup of an unfinished adoption lacks that */
     request->body = STEAL(set);
-    json_set_item(json_get(request->body, "spec"), "updateStrategy", on_delete_strategy());
+    json_set_item(json_get(request->body, "spec"), "updateStrategy", json_make("{type: OnDelete}"));
     json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), MIGRATION_RETURNING,
                  kube_object_uid(backup_manifest(sight->kept)));
-    bool again = false;
-    r = adoption_send(adoption, request, &again, err);
+    r = adoption_send_last(adoption, request, err);
     adoption->is_on_delete = r == 0;
     return r;
 }
@@ -134,8 +126,7 @@ static int adopt_terminating(struct adoption *adoption, const struct sight *sigh
         request->body = body_owners(
             kube_owner_reference(KUBE_STATEFULSET, adoption->wanted->name, kube_object_uid(sight->set), true),
             NULL);
-        bool again = false;
-        return adoption_send(adoption, request, &again, err);
+        return adoption_send_last(adoption, request, err);
     }
     return 0;
 }
@@ -154,10 +145,8 @@ static int relabel(struct adoption *adoption, const struct sight *sight, const c
         *ret_any = true;
         struct step_request *request = adoption_step(adoption, STEP_PATCH, KUBE_POD, name, pod, "relabel",
                                                      xasprintf("%s labelled with %s", name, revision));
-        request->body = json_new_object();
-        cJSON *metadata = json_add_object(request->body, "metadata");
-        json_add_str(json_add_object(metadata, "labels"), NEOSET_REVISION_LABEL, revision);
-        json_add_item(json_add_object(metadata, "annotations"), NEOSET_STATE_ANNOTATION, cJSON_CreateNull());
+        request->body = json_make("{metadata: {labels: {%s: %s}, annotations: {%s: null}}}",
+                                  NEOSET_REVISION_LABEL, revision, NEOSET_STATE_ANNOTATION);
         bool again = false;
         int r = adoption_send(adoption, request, &again, err);
         if (r < 0 || again)
@@ -174,17 +163,14 @@ static int set_strategy(struct adoption *adoption, const struct sight *sight, st
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_STATEFULSET, name, sight->set, "strategy",
                       xasprintf("StatefulSet %s has its own update strategy", name));
-    request->body = json_new_object();
-    json_add_item(json_add_object(json_add_object(request->body, "metadata"), "annotations"),
-                  MIGRATION_RETURNING, cJSON_CreateNull());
+    request->body = json_make("{metadata: {annotations: {%s: null}}}", MIGRATION_RETURNING);
     if (str_equal(json_str(sight->set, "spec", "updateStrategy", "type"), "OnDelete")) {
         CLEANUP_JSON cJSON *wanted = backup_recreation(sight->kept);
         const cJSON *strategy = json_get(wanted, "spec", "updateStrategy");
         cJSON *spec = json_add_object(request->body, "spec");
         json_add_item(spec, "updateStrategy", strategy ? json_copy(strategy) : cJSON_CreateNull());
     }
-    bool again = false;
-    return adoption_send(adoption, request, &again, err);
+    return adoption_send_last(adoption, request, err);
 }
 
 static enum turn_end wait_for_controller(struct adoption *adoption, const char *phrase)
@@ -257,11 +243,9 @@ static int restore_managers(struct adoption *adoption, const struct sight *sight
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_STATEFULSET, name, sight->set, "managers",
                       xasprintf("StatefulSet %s: field managers restored", name));
-    request->body = json_new_object();
-    json_add_item(json_add_object(request->body, "metadata"), "managedFields",
-                  json_copy(json_get(backup_manifest(sight->kept), "metadata", "managedFields")));
-    bool again = false;
-    return adoption_send(adoption, request, &again, err);
+    const cJSON *managers = json_get(backup_manifest(sight->kept), "metadata", "managedFields");
+    request->body = json_make("{metadata: {managedFields: %p}}", json_copy(managers));
+    return adoption_send_last(adoption, request, err);
 }
 
 int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,

@@ -75,11 +75,11 @@ static char *find_remedy(const struct adoption *adoption, const cJSON *set)
             "Flux does not read the preset's annotation. So add /usr/share/neoset/presets/%s.yaml "
             "to the patches of the HelmRelease's post-renderer, and pass --also-in-post-renderer",
             preset);
-    return xasprintf("In the chart's values, add `" NEOSET_PRESET_ANNOTATION
-                     ": %s` to the annotations of the "
-                     "StatefulSet itself, which restarts nothing, and upgrade first. Or give every upgrade "
-                     "`--post-renderer-args --preset=%s`, and pass --also-in-post-renderer",
-                     preset, preset);
+    return xasprintf(
+        "In the chart's values, add `" NEOSET_PRESET_ANNOTATION
+        ": %s` to the annotations of the StatefulSet itself, which restarts nothing, and upgrade first. Or "
+        "give every upgrade `--post-renderer-args --preset=%s`, and pass --also-in-post-renderer",
+        preset, preset);
 }
 
 int helm_check_patches(const struct adoption *adoption, const cJSON *set, struct error **err)

@@ -16,6 +16,7 @@ struct migration_list {
     size_t count;
 };
 void migration_list_done(struct migration_list *list);
+#define CLEANUP_MIGRATION_LIST __attribute__((cleanup(migration_list_done)))
 /* "a; b; c" */
 char *migration_list_text(const struct migration_list *list);
 

@@ -2,15 +2,11 @@
 #include "ctl/adopt/migration_sizes.h"
 
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "volume/converge/recreate.h"
 #include "volume/deploy/sizes.h"
 #include "volume/earlier.h"
 #include "volume/survey.h"
-
-static cJSON *templates_of(const cJSON *set)
-{
-    return json_get(set, "spec", "volumeClaimTemplates");
-}
 
 static void set_size(cJSON *template, const char *size)
 {
@@ -31,9 +27,10 @@ void migration_sizes_take_deployed(cJSON *statefulset)
         sizes_read(statefulset, &declared, NULL) < 0)
         return;
     const char *earlier = kube_object_annotation(statefulset, SIZES_EARLIER_ANNOTATION);
-    JSON_EACH_MUTABLE (template, templates_of(statefulset)) {
+    JSON_EACH_MUTABLE (template, kube_claim_templates(statefulset)) {
         const char *name = kube_object_name(template);
-        const char *size = name ? recreate_size(kube_object_find(templates_of(declared), name)) : NULL;
+        const char *size =
+            name ? recreate_size(kube_object_find(kube_claim_templates(declared), name)) : NULL;
         if (volume_request(template) && earlier_sizes_include(earlier, name, size))
             set_size(template, size);
     }
@@ -74,10 +71,10 @@ void migration_sizes_return(const cJSON *neoset, cJSON *statefulset)
     cJSON *annotations = json_get(statefulset, "metadata", "annotations");
     json_remove(annotations, SIZES_ANNOTATION);
     json_remove(annotations, SIZES_BY_ANNOTATION);
-    JSON_EACH_MUTABLE (template, templates_of(statefulset)) {
+    JSON_EACH_MUTABLE (template, kube_claim_templates(statefulset)) {
         const char *name = kube_object_name(template) ?: "";
         const cJSON *size = json_get(declared, name);
-        const cJSON *accepted = json_path(neoset, "status", "acceptedStorage", name, NULL);
+        const cJSON *accepted = json_get(neoset, "status", "acceptedStorage", name);
         if (!size || !volume_request(template))
             continue;
         if (json_get(converted, name) && volume_size_compare(size, volume_request(template)) == 0)

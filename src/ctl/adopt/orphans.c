@@ -5,6 +5,7 @@
 #include "ctl/adopt/internal.h"
 
 #include "ctl/shared/admission.h"
+#include "ctl/shared/errors.h"
 #include "volume/claim_protection.h"
 #include "volume/orphan_check.h"
 
@@ -37,10 +38,11 @@ int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, e
                          struct error **err)
 {
     struct pod_check check = {.owner = sight->set ?: sight->neo};
-    cJSON_ArrayForEach (check.pod, sight->pods) {
-        if (!orphan_check_is_due(check.owner, check.pod, adoption->passed_pods))
+    JSON_EACH (pod, sight->pods) {
+        check.pod = pod;
+        if (!orphan_check_is_due(check.owner, pod, adoption->passed_pods))
             continue;
-        const struct unjournaled_request request = orphan_check_request(check.pod);
+        const struct unjournaled_request request = orphan_check_request(pod);
         ctl_admission_ask(&adoption->session, &request, pod_checked, &check);
         CLEANUP_FREE char *words = check.words;
         if (check.verdict == ORPHAN_LATER) {
@@ -55,7 +57,7 @@ int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, e
         if (check.verdict == ORPHAN_OVERRIDDEN) {
             warn_of_override(adoption, &check, words);
         } else if (check.verdict != ORPHAN_PASSED) {
-            CLEANUP_FREE char *why = orphan_check_refusal(check.owner, check.pod, check.verdict, words);
+            CLEANUP_FREE char *why = orphan_check_refusal(check.owner, pod, check.verdict, words);
             return error_set(err, ERROR_REFUSED,
                              sight->set ? "StatefulSet %s cannot become a NeoSet. %s"
                                         : "NeoSet %s cannot become a StatefulSet. %s",
@@ -63,7 +65,7 @@ int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, e
         }
         if (ret) {
             adoption->passed_pods = adoption->passed_pods ?: json_new_object();
-            json_add_bool(adoption->passed_pods, kube_object_uid(check.pod), true);
+            json_add_bool(adoption->passed_pods, kube_object_uid(pod), true);
         }
     }
     return 0;
@@ -71,10 +73,10 @@ int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, e
 
 static void warn(const struct adoption *adoption, const char *why)
 {
-    CLEANUP_FREE char *warning = xasprintf("Argo CD could prune pods or revisions of %s while they have no "
-                                           "owner, because they cannot be annotated: %s",
-                                           adoption->wanted->name, why);
-    warnings_print(&adoption->wanted->server->warnings, warning);
+    warnings_printf(&adoption->wanted->server->warnings,
+                    "Argo CD could prune pods or revisions of %s while they have no owner, because they "
+                    "cannot be annotated: %s",
+                    adoption->wanted->name, why);
 }
 
 /* If a patch is rejected, the other objects still get their annotations. But no further round follows,
@@ -82,8 +84,7 @@ static void warn(const struct adoption *adoption, const char *why)
 static int protect_list(struct adoption *adoption, enum kube_resource resource, const cJSON *list,
                         const cJSON *owner, bool *ret_any, struct error **err)
 {
-    const cJSON *object = NULL;
-    cJSON_ArrayForEach (object, list) {
+    JSON_EACH (object, list) {
         cJSON *patch = orphan_protection_patch(object, owner);
         if (!patch)
             continue;
@@ -96,7 +97,7 @@ static int protect_list(struct adoption *adoption, enum kube_resource resource, 
         request->body = patch;
         CLEANUP_ERROR struct error *own = NULL;
         int r = adoption_send_protection(adoption, owner, request, &own);
-        bool is_rejected = r == -ERROR_FORBIDDEN || r == -ERROR_INVALID || r == -ERROR_REFUSED;
+        bool is_rejected = ctl_is_refusal(r);
         if (r < 0 && !is_rejected)
             return error_set(err, (enum error_code) - r, "%s", error_text(own));
         if (is_rejected && adoption->orphan_rounds < ROUNDS_MAX) {

@@ -129,13 +129,11 @@ int patch_choose(struct adoption *adoption, const struct sight *sight, struct er
         return error_wrap(err, r, "StatefulSet %s", wanted->name);
     /* Helm applies server-side, which keeps the hooks. */
     bool may_lose_hooks = wanted->preset && !preset_annotation(set) && !migration_is_helm_release(set);
-    if (may_lose_hooks && !wanted->is_yaml) {
-        CLEANUP_FREE char *line =
-            xasprintf("A deployment without the preset can remove its hooks. After the adoption, add "
-                      "`" NEOSET_PRESET_ANNOTATION ": %s` to the pod annotations in your chart's values",
-                      wanted->preset);
-        warnings_print(&wanted->server->warnings, line);
-    }
+    if (may_lose_hooks && !wanted->is_yaml)
+        warnings_printf(&wanted->server->warnings,
+                        "A deployment without the preset can remove its hooks. After the adoption, add "
+                        "`" NEOSET_PRESET_ANNOTATION ": %s` to the pod annotations in your chart's values",
+                        wanted->preset);
     return 0;
 }
 
@@ -146,13 +144,12 @@ int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error *
     CLEANUP_JSON cJSON *changes = patch_difference(neoset, patched);
     if (!changes->child)
         return 0;
-    for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
-        if (json_path(changes, "spec", kept[i], NULL))
+    EACH (field, kept, ARRAY_SIZE(kept))
+        if (json_get(changes, "spec", *field))
             return error_set(err, ERROR_REFUSED,
                              "the patch changes spec.%s, but an adoption keeps the same pods and PVCs, and "
-                             "what a StatefulSet cannot change: "
-                             "remove that field from the patch",
-                             kept[i]);
+                             "what a StatefulSet cannot change: remove that field from the patch",
+                             *field);
     struct intern *pool = intern_make();
     struct cached_set *set = cached_set_make(pool, patched);
     int r = cached_set_invalid(set)

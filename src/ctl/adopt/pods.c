@@ -99,7 +99,7 @@ static int check_rollout(const struct sight *sight, const struct cached_set *set
 
 static bool has_hook(const cJSON *neoset, const char *hook)
 {
-    return cJSON_IsObject(json_path(neoset, "spec", "hooks", hook, NULL));
+    return cJSON_IsObject(json_get(neoset, "spec", "hooks", hook));
 }
 
 static int refuse_hook(const struct cached_set *set, const char *hook, const char *pod, struct error **err)

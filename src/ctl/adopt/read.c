@@ -2,6 +2,7 @@
 #include "ctl/adopt/internal.h"
 
 #include "base/time_text.h"
+#include "ctl/shared/errors.h"
 #include "ctl/status/report.h"
 #include "neoset/model/rules/selector.h"
 #include "volume/gitops.h"
@@ -15,17 +16,10 @@
 static int get(const struct adoption *adoption, enum kube_resource resource, cJSON **ret, struct error **err)
 {
     struct ctl_server *server = adoption->wanted->server;
-    const char *name = adoption->wanted->name;
-    CLEANUP_FREE char *path = kube_path(resource, server->namespace, name, NULL);
-    CLEANUP_FREE char *what =
-        xasprintf("%s %s in namespace %s", kube_resource_info(resource)->kind, name, server->namespace);
+    const struct kube_ref ref = {resource, server->namespace, adoption->wanted->name};
     CLEANUP_ERROR struct error *own = NULL;
-    int r = ctl_get(server, path, what, ret, &own);
-    if (r == -ERROR_NOT_FOUND)
-        return 0;
-    if (r < 0)
-        *err = STEAL(own);
-    return r;
+    int r = ctl_get_object(server, ref, ret, &own);
+    return r == -ERROR_NOT_FOUND ? 0 : ctl_pass_error(r, &own, err);
 }
 
 static const cJSON *find_backup(const struct sight *sight, const char *name, bool is_of_undo)
@@ -191,8 +185,8 @@ struct step_request *adoption_step(const struct adoption *adoption, enum step_ki
 {
     const struct ctl_adopt *wanted = adoption->wanted;
     struct step_request *request = step_request_make(kind, resource, wanted->server->namespace, name);
-    request->uid = xstrdup_or_null(object ? kube_object_uid(object) : NULL);
-    request->version = xstrdup_or_null(object ? kube_object_version(object) : NULL);
+    request->uid = xstrdup_or_null(kube_object_uid(object));
+    request->version = xstrdup_or_null(kube_object_version(object));
     request->fingerprint = xstrdup(fingerprint);
     request->reason = reason;
     request->operation_kind = xstrdup("adopt");
@@ -216,6 +210,12 @@ int adoption_send(struct adoption *adoption, struct step_request *request, bool 
     return r;
 }
 
+int adoption_send_last(struct adoption *adoption, struct step_request *request, struct error **err)
+{
+    bool again = false;
+    return adoption_send(adoption, request, &again, err);
+}
+
 int adoption_send_protection(struct adoption *adoption, const cJSON *owner, struct step_request *request,
                              struct error **err)
 {
@@ -228,11 +228,9 @@ int adoption_send_protection(struct adoption *adoption, const cJSON *owner, stru
 
 int adoption_drop_backup(struct adoption *adoption, const cJSON *backup, char *reason, struct error **err)
 {
-    bool again = false;
-    return adoption_send(adoption,
-                         adoption_step(adoption, STEP_DELETE, KUBE_REVISION, kube_object_name(backup), backup,
-                                       "drop-kept", reason),
-                         &again, err);
+    struct step_request *request = adoption_step(adoption, STEP_DELETE, KUBE_REVISION,
+                                                 kube_object_name(backup), backup, "drop-kept", reason);
+    return adoption_send_last(adoption, request, err);
 }
 
 int adoption_release(struct adoption *adoption, const struct sight *sight, const char *kind, const char *uid,
@@ -247,8 +245,7 @@ int adoption_release(struct adoption *adoption, const struct sight *sight, const
         adoption, STEP_RELEASE, KUBE_POD, kube_object_name(pod), pod, "release",
         xasprintf("%s: removed the owner reference to the deleted %s", kube_object_name(pod), kind));
     request->body = verify_release_patch(gone);
-    bool again = false;
-    return adoption_send(adoption, request, &again, err);
+    return adoption_send_last(adoption, request, err);
 }
 
 /* --- dry runs ------------------------------------------------------------------------------------------- */

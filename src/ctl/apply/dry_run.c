@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/apply/internal.h"
 #include "ctl/shared/crd.h"
+#include "ctl/shared/errors.h"
 #include "ctl/shared/managers.h"
 #include "kube/object.h"
 #include "kube/response.h"
@@ -113,10 +114,8 @@ bool apply_is_about_the_object(const struct kube_answer *answer)
     static const int statuses[] = {400, 403, 404, 405, 409, 413, 415, 422};
     if (answer->outcome != KUBE_REFUSED || answer->stranger)
         return false;
-    for (size_t i = 0; i < ARRAY_SIZE(statuses); i++)
-        if (answer->http == statuses[i])
-            return true;
-    return kube_answer_is_unreadable(answer);
+    return ANY(status, statuses, ARRAY_SIZE(statuses), answer->http == *status) ||
+           kube_answer_is_unreadable(answer);
 }
 
 char *apply_rejection_summary(const struct kube_answer *answer)
@@ -350,10 +349,8 @@ static int run(struct trials *trials, struct error **err)
     struct env *env = trials->apply->wanted->server->env;
     while (trials->under_way > 0)
         env_run(env);
-    if (trials->result < 0 && err)
-        *err = STEAL(trials->err);
-    error_free(trials->err);
-    return trials->result;
+    CLEANUP_ERROR struct error *own = trials->err;
+    return ctl_pass_error(trials->result, &own, err);
 }
 
 int apply_try(struct apply *apply, struct error **err)

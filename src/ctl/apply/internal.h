@@ -56,7 +56,11 @@ struct apply {
     cJSON *groups; /* cache: apiVersion to its APIResourceList, or to null if it is not served */
 };
 
+/* Makes an item of each manifest, and finds its kind. Errors: as apply_find_kinds() and
+ * manifests_check_unique(). */
+int apply_make_items(struct apply *apply, struct error **err);
 void apply_done(struct apply *apply);
+__attribute__((format(printf, 2, 3))) void apply_say(const struct apply *apply, const char *format, ...);
 /* "deployment.apps/web", as kubectl says it. The caller frees it. */
 char *apply_object_text(const struct apply_item *item);
 

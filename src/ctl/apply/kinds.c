@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/apply/internal.h"
 #include "ctl/shared/default_namespace.h"
+#include "ctl/shared/errors.h"
 #include "kube/discovery.h"
 #include "kube/object.h"
 
@@ -22,11 +23,8 @@ static int find_group(struct apply *apply, const char *version, const cJSON **re
         CLEANUP_FREE char *path = kube_discovery_path(version);
         CLEANUP_FREE char *what = xasprintf("API discovery for %.200s", version);
         int r = ctl_get(apply->wanted->server, path, what, &list, &own);
-        if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED) {
-            if (err)
-                *err = STEAL(own);
-            return r;
-        }
+        if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED)
+            return ctl_pass_error(r, &own, err);
         json_set_item(apply->groups, version, r == 0 ? list : cJSON_CreateNull());
         known = json_get(apply->groups, version);
     }
@@ -51,8 +49,10 @@ static bool defines(const cJSON *definition, const char *version, const char *ki
 
 static bool is_defined_here(const struct apply *apply, const char *version, const char *kind)
 {
-    return ANY(item, apply->items, apply->count,
-               !item->is_written && defines(item->manifest->object, version, kind));
+    EACH (item, apply->items, apply->count)
+        if (!item->is_written && defines(item->manifest->object, version, kind))
+            return true;
+    return false;
 }
 
 /* --- an item -------------------------------------------------------------------------------------------- */

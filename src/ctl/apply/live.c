@@ -4,6 +4,7 @@
  * dry runs that follow, while six lists cost almost nothing. A list is abandoned if the namespace holds many
  * more objects than are wanted. */
 #include "ctl/apply/internal.h"
+#include "ctl/shared/errors.h"
 #include "env/url.h"
 #include "kube/object.h"
 
@@ -32,8 +33,7 @@ static int by_place_and_name(const void *one, const void *other)
 {
     const struct apply_item *const *a = one;
     const struct apply_item *const *b = other;
-    int order = by_place(*a, *b);
-    return order != 0 ? order : strcmp((*a)->name, (*b)->name);
+    return by_place(*a, *b) ?: strcmp((*a)->name, (*b)->name);
 }
 
 static int by_name(const void *name, const void *item)
@@ -96,11 +96,8 @@ static int read_list(struct apply *apply, const struct group *group, struct erro
         CLEANUP_JSON cJSON *list = NULL;
         CLEANUP_ERROR struct error *own = NULL;
         int r = read_page(apply, group->items[0], token, &list, &own);
-        if (r == -ERROR_UNREACHABLE || r == -ERROR_UNAUTHORIZED) {
-            if (err)
-                *err = STEAL(own);
-            return r;
-        }
+        if (r == -ERROR_UNREACHABLE || r == -ERROR_UNAUTHORIZED)
+            return ctl_pass_error(r, &own, err);
         cJSON *objects = json_get(list, "items");
         if (r < 0 || !cJSON_IsArray(objects))
             return 0;

@@ -103,21 +103,21 @@ int apply_end_earlier(struct apply *apply, struct error **err)
     /* If the journals cannot be read, open a session, which fails with the cause. */
     if (ctl_journals_read(apply->wanted->server, &journals, NULL) < 0)
         return apply_use_session(apply, some_item(apply), err);
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < journals.count; i++) {
-        const struct ctl_unfinished *one = &journals.items[i];
+    EACH (one, journals.items, journals.count) {
         bool is_replaced = one->is_here && replaces(apply, one, command);
         if (!is_replaced && !(one->is_here && one->evidence.has_open_step))
             continue;
         const struct apply_item *item = find_item(apply, one->record);
-        r = apply_use_session(apply, item ? item : some_item(apply), err);
+        int r = apply_use_session(apply, item ? item : some_item(apply), err);
+        if (r != 0)
+            return r;
         /* An apply with an open step keeps its operation, because this run may send that step again. */
-        if (r == 0 && is_replaced &&
+        if (is_replaced &&
             !ctl_session_drop(&apply->session, one->record, "superseded", "superseded by a later apply") &&
             !str_equal(one->record->kind, "apply"))
             ctl_session_end(&apply->session, one->record->kind, "superseded", "superseded by a later apply");
     }
-    return r;
+    return 0;
 }
 
 /* --- this request --------------------------------------------------------------------------------------- */
@@ -138,9 +138,9 @@ int apply_journal_request(struct apply *apply, struct error **err)
 {
     CLEANUP_FREE char *command = command_of(apply);
     int r = 0;
-    for (size_t i = 0; i < apply->count; i++)
-        if (apply->items[i].result == APPLY_GROWS && !apply->items[i].is_journaled)
-            ctl_request_add_resize(&apply->session.request, apply->items[i].namespace, apply->items[i].name);
+    EACH (item, apply->items, apply->count)
+        if (item->result == APPLY_GROWS && !item->is_journaled)
+            ctl_request_add_resize(&apply->session.request, item->namespace, item->name);
     for (size_t i = 0; r == 0 && i < apply->count; i++) {
         struct apply_item *item = &apply->items[i];
         /* A CRD that an interrupted run has created may not be established yet. */

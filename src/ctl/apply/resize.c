@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/apply/internal.h"
+#include "ctl/shared/errors.h"
 #include "kube/object.h"
 #include "volume/backup.h"
 
@@ -30,11 +31,8 @@ static int find_kept(struct apply *apply, const char *namespace, const cJSON **r
     CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", namespace);
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_list(apply->wanted->server, KUBE_REVISION, namespace, BACKUP_LABEL, what, &list, &own);
-    if (r < 0 && r != -ERROR_FORBIDDEN) {
-        if (err)
-            *err = STEAL(own);
-        return r;
-    }
+    if (r < 0 && r != -ERROR_FORBIDDEN)
+        return ctl_pass_error(r, &own, err);
     if (!apply->kept)
         apply->kept = json_new_object();
     json_set_item(apply->kept, namespace, r < 0 ? json_new_array() : list);
@@ -112,7 +110,7 @@ int apply_converge(struct apply *apply, struct apply_item *item, enum converge_o
     struct ctl_converge one = converge_of(apply, item, &progress);
     one.other_changes = other_changes;
     int r = ctl_converge(&one, err);
-    item->awaits_resize &= r == -ERROR_REFUSED || r == -ERROR_INVALID || r == -ERROR_FORBIDDEN;
+    item->awaits_resize &= ctl_is_refusal(r);
     (void)out_flush(&progress, NULL);
     out_done(&progress);
     /* The time that the resize took does not count against the remaining objects, so the timeout starts

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/bridge/bridge.h"
 
+#include "base/json_make.h"
 #include "bridge/server.h"
 #include "ctl/bridge/bridge_reports.h"
 #include "ctl/shared/write.h"
@@ -52,8 +53,8 @@ static int check_upgrade(const struct bridge_upgrade *upgrade, const cJSON *obje
 
 static void fill_confirmation(const struct bridge_upgrade *upgrade, struct step_request *request)
 {
-    json_add_str(json_add_object(json_add_object(request->body, "metadata"), "annotations"),
-                 RELEASE_CONFIRM_ANNOTATION, upgrade->version);
+    request->body =
+        json_make("{metadata: {annotations: {%s: %s}}}", RELEASE_CONFIRM_ANNOTATION, upgrade->version);
     request->fingerprint = xasprintf("confirmed=%s", upgrade->version);
     request->reason =
         xasprintf("%s: batched migrations of chart %s confirmed in Bridge", upgrade->name, upgrade->version);
@@ -70,13 +71,11 @@ static int fill_upgrade(void *context, const cJSON *object, struct step_request 
     if (r < 0)
         return r;
     pending->may_be_sent = true;
-    request->body = json_new_object();
     if (upgrade->is_confirmation) {
         fill_confirmation(upgrade, request);
         return 0;
     }
-    json_add_str(json_add_object(json_add_object(request->body, "spec"), "version"), "version",
-                 upgrade->version);
+    request->body = json_make("{spec: {version: {version: %s}}}", upgrade->version);
     request->fingerprint = xasprintf("version=%s", upgrade->version);
     bool is_running = str_equal(json_str(object, "status", "version"), upgrade->version);
     request->reason = xasprintf("%s: %s chart %s requested in Bridge", upgrade->name,
@@ -100,10 +99,9 @@ static void write_upgrade(struct ctl_server *server, struct bridge *bridge, stru
     enum ctl_written written = CTL_ALREADY;
     str_replace(&server->namespace, upgrade.namespace);
     int r = ctl_write(server, upgrade.name, &change, &written, &err);
-    CLEANUP_FREE char *line = xasprintf("gitlabcore/%s in %s: %s %s: %s", upgrade.name, upgrade.namespace,
-                                        upgrade.is_confirmation ? "continue the upgrade after" : "upgrade to",
-                                        upgrade.version, r < 0 ? error_text(err) : "requested");
-    out_say(out, line);
+    out_sayf(out, "gitlabcore/%s in %s: %s %s: %s", upgrade.name, upgrade.namespace,
+             upgrade.is_confirmation ? "continue the upgrade after" : "upgrade to", upgrade.version,
+             r < 0 ? error_text(err) : "requested");
     bridge_finish_upgrade(bridge, err);
 }
 

@@ -53,10 +53,11 @@ int bridge_reports_check(struct ctl_server *server, const struct options *option
     struct audit audit = {0};
     CLEANUP_JSON cJSON *cluster = json_new_object();
     int r = option_is_given(options, "journal") ? open_journals(options, &audit, err) : 0;
-    for (size_t i = 0; r == 0 && i < audit.count; i++)
-        add_uids(server, &audit.journals[i], cluster);
-    if (r == 0)
+    if (r == 0) {
+        EACH (journal, audit.journals, audit.count)
+            add_uids(server, journal, cluster);
         r = refuse_other_clusters(&audit, cluster, err);
+    }
     audit_close(&audit);
     if (r == 0)
         *ret_cluster = STEAL(cluster);
@@ -92,14 +93,16 @@ static int refuse_namesake(const struct audit *audit, const cJSON *cluster,
                                                 .namespace = subject->namespace,
                                                 .name = subject->name,
                                                 .newest_first = true};
-    for (size_t i = 0; i < audit->count && !search.has_object; i++) {
-        if (match_cluster(&audit->journals[i], cluster) == CLUSTER_SAME)
+    EACH (journal, audit->journals, audit->count) {
+        if (match_cluster(journal, cluster) == CLUSTER_SAME)
             return 0;
-        int r = journal_read_entries(audit->journals[i].reader, &begins, take_begin, &search, err);
+        int r = journal_read_entries(journal->reader, &begins, take_begin, &search, err);
         if (r < 0)
             return r;
+        if (search.has_object)
+            return 0;
     }
-    if (search.has_object || !search.has_namesake)
+    if (!search.has_namesake)
         return 0;
     return error_set(err, ERROR_REFUSED,
                      "The journal has only another %s of this name: it is of another cluster, or from before "

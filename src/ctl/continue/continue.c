@@ -21,6 +21,12 @@ static const char *name_in(const char *word)
     return has_kind && (resource == KUBE_STATEFULSET || resource == KUBE_NEOSET) ? name : word;
 }
 
+void continue_say(const struct ctl_continue *run, const char *format, ...)
+{
+    CLEANUP_FREE char *sentence = FORMAT_ARGUMENTS(format);
+    run->say(run->context, sentence);
+}
+
 static int read_options(const struct ctl_continue *run, struct continue_options *ret, struct error **err)
 {
     *ret = (struct continue_options){.name = name_in(option_argument(run->options, 0)),
@@ -47,30 +53,25 @@ static int read_options(const struct ctl_continue *run, struct continue_options 
     return is_bad ? error_wrap(err, -ERROR_USAGE, "--timeout") : 0;
 }
 
-static bool exists(struct ctl_server *server, enum kube_resource resource, const char *name)
-{
-    CLEANUP_FREE char *path = kube_path(resource, server->namespace, name, NULL);
-    CLEANUP_JSON cJSON *object = NULL;
-    return ctl_get(server, path, name, &object, NULL) == 0;
-}
-
 /* A name without work is no error if its workload exists: the controller may have finished the resize. */
 static int say_nothing_found(const struct ctl_continue *run, const char *name, struct error **err)
 {
     struct ctl_server *server = run->server;
-    if (name && !exists(server, KUBE_STATEFULSET, name) && !exists(server, KUBE_NEOSET, name))
+    if (name && ctl_check_exists(server, KUBE_STATEFULSET, server->namespace, name) < 0 &&
+        ctl_check_exists(server, KUBE_NEOSET, server->namespace, name) < 0)
         return error_set(
             err, ERROR_NOT_FOUND,
             "namespace %s has no StatefulSet, NeoSet or unfinished operation named %s: `neosetctl "
             "continue -A --dry-run` lists the unfinished operations",
             server->namespace, name);
-    CLEANUP_FREE char *sentence =
-        name ? xasprintf("no unfinished operations found for %s in the cluster or your journal", name)
-        : server->all_namespaces
-            ? xstrdup("no unfinished operations found in the cluster or your journal")
-            : xstrdup("no unfinished operations found for this namespace in the cluster or "
-                      "your journal: use -A for all namespaces");
-    run->say(run->context, sentence);
+    if (name)
+        continue_say(run, "no unfinished operations found for %s in the cluster or your journal", name);
+    else if (server->all_namespaces)
+        continue_say(run, "no unfinished operations found in the cluster or your journal");
+    else
+        continue_say(run,
+                     "no unfinished operations found for this namespace in the cluster or your journal: use "
+                     "-A for all namespaces");
     return 0;
 }
 

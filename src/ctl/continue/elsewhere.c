@@ -71,9 +71,8 @@ static bool has_object(const struct ctl_unfinished *one, const struct ctl_server
 static bool is_in_request(const struct ctl_journals *journals, const struct ctl_unfinished *one,
                           const struct ctl_server *server, const char *name)
 {
-    for (size_t i = 0; name && i < journals->count; i++)
-        if (has_object(&journals->items[i], server, name) &&
-            ctl_request_is_same(&journals->items[i].request, &one->request))
+    EACH (other, journals->items, journals->count)
+        if (name && has_object(other, server, name) && ctl_request_is_same(&other->request, &one->request))
             return true;
     return has_object(one, server, name);
 }
@@ -116,10 +115,8 @@ static void name_namespace(const struct ctl_continue *run, cJSON *named, const c
         json_get(named, namespace))
         return;
     json_add_bool(named, namespace, true);
-    CLEANUP_FREE char *sentence =
-        xasprintf("namespace %s has an unfinished %s of %s %s: see `neosetctl continue -n %s --dry-run`",
-                  namespace, kind, object, name, namespace);
-    run->say(run->context, sentence);
+    continue_say(run, "namespace %s has an unfinished %s of %s %s: see `neosetctl continue -n %s --dry-run`",
+                 namespace, kind, object, name, namespace);
 }
 
 void continue_other_namespaces(const struct ctl_continue *run, bool searches_cluster)
@@ -128,13 +125,13 @@ void continue_other_namespaces(const struct ctl_continue *run, bool searches_clu
     CLEANUP_JSON cJSON *named = json_new_object(), *backups = NULL;
     if (run->server->all_namespaces || ctl_journals_read(run->server, &journals, NULL) < 0)
         return;
-    EACH (journal, journals.items, journals.count) {
-        const struct journal_operation_record *record = journal->record;
-        if (journal->is_here)
+    EACH (one, journals.items, journals.count) {
+        const struct journal_operation_record *record = one->record;
+        if (one->is_here)
             name_namespace(run, named, record->kind, record->object, record->namespace, record->name);
     }
     if (searches_cluster)
-        (void)ctl_list(run->server, KUBE_REVISION, NULL, BACKUP_LABEL, "ControllerRevisions", &backups, NULL);
+        (void)ctl_list_backups(run->server, NULL, &backups, NULL);
     JSON_EACH (backup, backups)
         if (backup_resize_manifest(backup))
             name_namespace(run, named, "resize", "StatefulSet", kube_object_namespace(backup),

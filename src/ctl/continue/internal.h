@@ -9,6 +9,9 @@
 #include "ctl/resize/continue.h"
 #include "ctl/shared/session.h"
 
+__attribute__((format(printf, 2, 3))) void continue_say(const struct ctl_continue *run, const char *format,
+                                                        ...);
+
 struct continue_counts {
     size_t all, adoptions;
     size_t returns; /* of `adopt --undo` */

@@ -6,43 +6,36 @@
 
 #include "ctl/shared/manual_hook.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "volume/deploy/sizes.h"
-
-static cJSON *get(struct ctl_server *server, enum kube_resource resource, const char *name)
-{
-    CLEANUP_FREE char *path = kube_path(resource, server->namespace, name, NULL);
-    cJSON *object = NULL;
-    (void)ctl_get(server, path, name, &object, NULL);
-    return object;
-}
 
 static int name_declared_sizes(const struct ctl_continue *run, const char *name)
 {
-    CLEANUP_JSON cJSON *set = get(run->server, KUBE_STATEFULSET, name), *declared = NULL;
+    CLEANUP_JSON cJSON *set = ctl_find(run->server, KUBE_STATEFULSET, run->server->namespace, name);
+    CLEANUP_JSON cJSON *declared = NULL;
     if (!set || sizes_read(set, &declared, NULL) < 0 ||
-        cJSON_GetArraySize(json_get(declared, "spec", "volumeClaimTemplates")) == 0)
+        cJSON_GetArraySize(kube_claim_templates(declared)) == 0)
         return 0;
     CLEANUP_FREE char *command = sizes_withdraw_command(run->server->namespace, name);
-    CLEANUP_FREE char *sentence =
-        xasprintf("StatefulSet %s still declares %.200s, so neoset-controller expands any smaller PVC. To "
-                  "withdraw that, correct your manifest and run `%s`",
-                  name, kube_object_annotation(set, SIZES_ANNOTATION), command);
-    run->say(run->context, sentence);
+    continue_say(run,
+                 "StatefulSet %s still declares %.200s, so neoset-controller expands any smaller PVC. To "
+                 "withdraw that, correct your manifest and run `%s`",
+                 name, kube_object_annotation(set, SIZES_ANNOTATION), command);
     return 1;
 }
 
 static int name_expansion(const struct ctl_continue *run, enum kube_resource resource, const char *name,
                           const char *field)
 {
-    CLEANUP_JSON cJSON *object = get(run->server, resource, name);
+    CLEANUP_JSON cJSON *object = ctl_find(run->server, resource, run->server->namespace, name);
     const cJSON *volumes = kube_object_condition(object, "VolumesConverged");
     if (!str_equal(json_str(volumes, "status"), "False") ||
         str_equal(json_str(volumes, "reason"), NEOSET_SHRINK_REFUSED))
         return 0;
-    CLEANUP_FREE char *sentence = xasprintf("the PVCs of %s %s have not converged, and neoset-controller "
-                                            "keeps trying. To stop an expansion, restore the size in %s",
-                                            kube_resource_info(resource)->kind, name, field);
-    run->say(run->context, sentence);
+    continue_say(run,
+                 "the PVCs of %s %s have not converged, and neoset-controller keeps trying. To stop an "
+                 "expansion, restore the size in %s",
+                 kube_resource_info(resource)->kind, name, field);
     return 1;
 }
 
@@ -58,10 +51,8 @@ static int name_hook_pods(const struct ctl_continue *run, const char *name)
          * that hook, because neoset-controller would run it again. */
         if (manual_hook_has_stopped(pod) || kube_object_controller(pod))
             continue;
-        CLEANUP_FREE char *sentence =
-            xasprintf("a hook is still running in pod %s. To stop it, run `kubectl delete pod %s -n %s`",
-                      kube_object_name(pod), kube_object_name(pod), namespace);
-        run->say(run->context, sentence);
+        continue_say(run, "a hook is still running in pod %s. To stop it, run `kubectl delete pod %s -n %s`",
+                     kube_object_name(pod), kube_object_name(pod), namespace);
         count++;
     }
     return count;

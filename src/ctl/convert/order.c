@@ -68,12 +68,11 @@ static int check_group(const struct json_index *sets, const cJSON *set, const cJ
         const cJSON *member = find_member(sets, set, name->valuestring);
         CLEANUP_JSON cJSON *theirs = member ? group_of(member) : NULL;
         if (!member && !is_alone)
-            return error_set(
-                err, ERROR_INVALID,
-                "%s would wait for %s, which is not in the input. The entries of "
-                "spec.updateStrategy.order are endings of names, after one common prefix: correct "
-                "them, or convert all its sets together",
-                kube_object_name(set), name->valuestring);
+            return error_set(err, ERROR_INVALID,
+                             "%s would wait for %s, which is not in the input. The entries of "
+                             "spec.updateStrategy.order are endings of names, after one common prefix: "
+                             "correct them, or convert all its sets together",
+                             kube_object_name(set), name->valuestring);
         if (theirs && !cJSON_Compare(group, theirs, true))
             return error_set(err, ERROR_INVALID,
                              "%s and %s would wait for each other, because spec.updateStrategy.order gives "

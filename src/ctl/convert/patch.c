@@ -146,24 +146,26 @@ static void drop_other_hook_form(cJSON *object, const cJSON *patch)
     static const char *const short_form[] = {"fromContainer", "command",     "env",
                                              "labels",        "annotations", "resources"};
     JSON_EACH (hook, json_get(patch, "spec", "hooks")) {
-        cJSON *old = hook->string ? json_path(object, "spec", "hooks", hook->string, NULL) : NULL;
+        cJSON *old = json_get(object, "spec", "hooks", hook->string);
         if (!cJSON_IsObject(old))
             continue;
         if (json_str(hook, "fromContainer"))
             json_remove(old, "template");
-        for (size_t i = 0; cJSON_IsObject(json_get(hook, "template")) && i < ARRAY_SIZE(short_form); i++)
-            json_remove(old, short_form[i]);
+        if (cJSON_IsObject(json_get(hook, "template")))
+            EACH (field, short_form, ARRAY_SIZE(short_form))
+                json_remove(old, *field);
     }
 }
 
 static int merge_all(cJSON *object, const cJSON *patches, bool guards_lists, struct error **err)
 {
-    int r = 0;
-    for (const cJSON *patch = patches->child; r == 0 && patch; patch = patch->next) {
+    JSON_EACH (patch, patches) {
         drop_other_hook_form(object, patch);
-        r = merge(object, patch, "", guards_lists, err);
+        int r = merge(object, patch, "", guards_lists, err);
+        if (r < 0)
+            return r;
     }
-    return r;
+    return 0;
 }
 
 int convert_patches_apply(cJSON *object, const cJSON *patches, struct error **err)

@@ -51,8 +51,8 @@ static int check_agreement(const char *annotated, const char *other, const char 
     if (!annotated || !other || str_equal(annotated, other))
         return 0;
     return error_set(err, ERROR_INVALID,
-                     "the annotation " NEOSET_PRESET_ANNOTATION " names \"%.80s\", but %s names \"%.80s\": "
-                     "remove one of them",
+                     "the annotation " NEOSET_PRESET_ANNOTATION
+                     " names \"%.80s\", but %s names \"%.80s\": remove one of them",
                      annotated, source, other);
 }
 
@@ -78,14 +78,14 @@ static char *find_budget(const cJSON *set, const cJSON *given, struct other_tool
     CLEANUP_JSON cJSON *names = other_tools_budgets(tools, set);
     if (only_name(names))
         return xstrdup(only_name(names));
-    CLEANUP_FREE char *line = xasprintf(
+    warnings_printf(
+        &tools->warnings,
         "NeoSet %s names no PodDisruptionBudget, because %s. A rollout and a drain can each take down a pod "
         "at once. Deploy exactly one with the set, or name it in spec.updateStrategy.podDisruptionBudget",
         kube_object_name(set),
         !names         ? "they cannot be listed"
         : names->child ? "several select its pods"
                        : "none selects its pods");
-    warnings_print(&tools->warnings, line);
     return NULL;
 }
 

@@ -42,8 +42,10 @@ static cJSON *deployed_fields(const cJSON *live)
  * it too. */
 static bool is_deployed_client_side(const cJSON *live)
 {
-    return !JSON_ANY(entry, json_get(live, "metadata", "managedFields"),
-                     is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"));
+    JSON_EACH (entry, json_get(live, "metadata", "managedFields"))
+        if (is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"))
+            return false;
+    return true;
 }
 
 /* The API server defaults these objects, and a client-side tool becomes their manager although its manifest
@@ -77,24 +79,26 @@ static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed
 
 static void add_metadata(cJSON *object, const cJSON *manifest, const char *map)
 {
-    if (cJSON_IsObject(json_path(manifest, "metadata", map, NULL)))
-        JSON_EACH (member, json_path(manifest, "metadata", map, NULL))
-            if (!cJSON_IsNull(member))
-                json_set_item(json_ensure_object(json_get(object, "metadata"), map), member->string,
-                              json_copy(member));
+    const cJSON *declared = json_get(manifest, "metadata", map);
+    if (!cJSON_IsObject(declared))
+        return;
+    JSON_EACH (member, declared)
+        if (!cJSON_IsNull(member))
+            json_set_item(json_ensure_object(json_get(object, "metadata"), map), member->string,
+                          json_copy(member));
 }
 
 /* Keeps the pod template's labels or annotations that only others have set, such as Reloader or admission. */
 static void keep_template_metadata(cJSON *spec, const cJSON *live, const cJSON *deployed, const char *map)
 {
-    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL);
+    const cJSON *values = json_get(live, "spec", "template", "metadata", map);
     cJSON *template = json_get(spec, "template");
     CLEANUP_FREE char *key = xasprintf("f:%s", map);
     if (!deployed->child || !cJSON_IsObject(template))
         return;
     JSON_EACH (value, values) {
         CLEANUP_FREE char *field = xasprintf("f:%s", value->string);
-        if (!json_path(deployed, "f:template", "f:metadata", key, field, NULL))
+        if (!json_get(deployed, "f:template", "f:metadata", key, field))
             keep(json_ensure_object(json_ensure_object(template, "metadata"), map), values, value->string);
     }
 }
@@ -110,8 +114,8 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
     CLEANUP_JSON cJSON *deployed = deployed_fields(live);
     keep(spec, old, "replicas");
     static const char *const shared[] = {"updateStrategy", "hooks", "newVolumesMayBeSmaller", "paused"};
-    for (size_t i = 0; i < ARRAY_SIZE(shared); i++)
-        keep_foreign(spec, old, deployed, shared[i], is_deployed_client_side(live));
+    EACH (field, shared, ARRAY_SIZE(shared))
+        keep_foreign(spec, old, deployed, *field, is_deployed_client_side(live));
     keep_template_metadata(spec, live, deployed, "labels");
     keep_template_metadata(spec, live, deployed, "annotations");
     if (json_bool_or(json_get(old, "updateStrategy"), "pause", false))
@@ -125,7 +129,7 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
 
 static const cJSON *find_manifest(const struct apply *apply, const char *namespace, const char *name)
 {
-    for (const struct apply_item *item = apply->items; item < apply->items + apply->count; item++)
+    EACH (item, apply->items, apply->count)
         if (item->is_known && item->resource == KUBE_NEOSET && str_equal(item->name, name) &&
             str_equal(item->namespace, namespace))
             return item->manifest->object;

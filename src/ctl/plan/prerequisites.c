@@ -105,10 +105,10 @@ bool plan_awaits_prerequisite(struct plan_shared *shared, const struct rejection
         if (!is_prerequisite(item, rejection))
             continue;
         CLEANUP_FREE char *rejected = apply_object_text(rejection->item), *first = apply_object_text(item);
-        CLEANUP_FREE char *line = xasprintf("%s is unchecked: a dry run was rejected, but the manifests' "
-                                            "%s may allow it. Apply that first",
-                                            rejected, first);
-        warnings_print(&shared->tools.warnings, line);
+        warnings_printf(
+            &shared->tools.warnings,
+            "%s is unchecked: a dry run was rejected, but the manifests' %s may allow it. Apply that first",
+            rejected, first);
         return true;
     }
     return false;

@@ -4,6 +4,7 @@
 #include "ctl/plan/workload.h"
 #include "ctl/resize/converge.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "volume/converge/recreate.h"
 #include "volume/deploy/sizes.h"
 
@@ -12,9 +13,12 @@
 static bool resize_awaits_prerequisite(const struct workload *workload, const struct volume_items *claims,
                                        const char *message)
 {
-    return ANY(claim, claims->items, claims->count,
-               plan_awaits_prerequisite(
-                   workload->shared, &(struct rejection){workload->item, KUBE_CLAIM, message, claim->class}));
+    EACH (claim, claims->items, claims->count) {
+        const struct rejection rejection = {workload->item, KUBE_CLAIM, message, claim->class};
+        if (plan_awaits_prerequisite(workload->shared, &rejection))
+            return true;
+    }
+    return false;
 }
 
 /* The dry runs of `resize plan`. False, with a row, if one fails. */
@@ -57,11 +61,12 @@ static void add_volume_refusal(struct forecast *forecast, const struct volume_de
 {
     struct forecast_row *row =
         forecast_add(forecast, FORECAST_REFUSED, NULL, "%s", volume_outcome_reason(decision->outcome));
-    EACH (item, decision->refused.items, decision->refused.count) {
+    EACH (refused, decision->refused.items, decision->refused.count) {
         if (decision->outcome == VOLUME_SHRINK)
-            forecast_note(row, "%s %s -> %s", item->name, item->from, item->to);
+            forecast_note(row, "%s %s -> %s", refused->name, refused->from, refused->to);
         else
-            forecast_note(row, "%s%s%s", item->name, item->field ? " " : "", item->field ? item->field : "");
+            forecast_note(row, "%s%s%s", refused->name, refused->field ? " " : "",
+                          refused->field ? refused->field : "");
     }
 }
 
@@ -85,8 +90,7 @@ static bool add_declared_sizes(struct workload *workload, bool changes_sizes)
     if (changes_sizes || by) {
         CLEANUP_JSON cJSON *sized = json_copy(workload->live), *patch = json_new_array();
         recreate_put_sizes(sized, workload->manifest);
-        patch_add_operation(patch, "/spec/volumeClaimTemplates",
-                            json_get(sized, "spec", "volumeClaimTemplates"));
+        patch_add_operation(patch, "/spec/volumeClaimTemplates", kube_claim_templates(sized));
         patch_add_operation(patch, "/metadata/labels", json_get(workload->object, "metadata", "labels"));
         struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
                                               .method = "PATCH",
@@ -131,10 +135,10 @@ void workload_add_statefulset_volumes(struct workload *workload)
         return;
     const struct volume_items *items = decision.claims.count > 0 ? &decision.claims : &decision.grown;
     struct forecast_row *row = NULL;
-    EACH (item, items->items, items->count)
-        row = forecast_add(workload->forecast, FORECAST_GROW, item->name,
+    EACH (expanded, items->items, items->count)
+        row = forecast_add(workload->forecast, FORECAST_GROW, expanded->name,
                            "%s -> %s; needs `neosetctl resize converge` or `neosetctl apply`",
-                           item->from ? item->from : "no size", item->to);
+                           expanded->from ? expanded->from : "no size", expanded->to);
     CLEANUP_FREE char *skipped = volume_decision_skipped_text(&decision);
     if (row && skipped)
         forecast_note(row, "%s", skipped);

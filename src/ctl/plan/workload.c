@@ -4,12 +4,14 @@
  * predicts the effects. */
 #include "ctl/plan/workload.h"
 
+#include "base/json_make.h"
 #include "ctl/replace/rules.h"
 #include "ctl/shared/admission.h"
 #include "ctl/shared/any_object.h"
 #include "kube/diff.h"
 #include "kube/discovery.h"
 #include "kube/response.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/rules/defaults.h"
 #include "observer/warnings.h"
 #include "volume/converge/recreate.h"
@@ -26,12 +28,10 @@ void workload_fail(struct workload *workload, const char *sentence)
 static cJSON *get(struct workload *workload, enum kube_resource resource, bool is_needed)
 {
     const struct apply_item *item = workload->item;
-    CLEANUP_FREE char *path = kube_path(resource, item->namespace, item->name, NULL);
-    CLEANUP_FREE char *what =
-        xasprintf("%s %s in namespace %s", kube_resource_info(resource)->kind, item->name, item->namespace);
+    const struct kube_ref ref = {resource, item->namespace, item->name};
     CLEANUP_ERROR struct error *own = NULL;
     cJSON *object = NULL;
-    int r = ctl_get(workload->server, path, what, &object, &own);
+    int r = ctl_get_object(workload->server, ref, &object, &own);
     if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED && (is_needed || r != -ERROR_FORBIDDEN))
         workload_fail(workload, error_text(own));
     return object;
@@ -219,13 +219,8 @@ static void object_answered(void *context, const struct kube_answer *answer)
 
 void patch_add_operation(cJSON *patch, const char *path, const cJSON *value)
 {
-    if (!value)
-        return;
-    cJSON *operation = json_new_object();
-    json_add_str(operation, "op", "add");
-    json_add_str(operation, "path", path);
-    json_add_item(operation, "value", json_copy(value));
-    json_append_item(patch, operation);
+    if (value)
+        json_append_item(patch, json_make("{op: add, path: %s, value: %p}", path, json_copy(value)));
 }
 
 static cJSON *patch_body(struct workload *workload)
@@ -233,7 +228,7 @@ static cJSON *patch_body(struct workload *workload)
     cJSON *spec = json_get(workload->object, "spec");
     /* A StatefulSet's volumeClaimTemplates are immutable, so statefulset_volumes.c checks them
      * instead. */
-    const cJSON *templates = json_get(workload->live, "spec", "volumeClaimTemplates");
+    const cJSON *templates = kube_claim_templates(workload->live);
     if (is_statefulset(workload))
         json_remove(spec, "volumeClaimTemplates");
     if (is_statefulset(workload) && templates)
@@ -338,7 +333,7 @@ static cJSON *spec_without_defaults(const cJSON *set)
  * changes with any template of the group, so it is no change of this NeoSet. */
 static cJSON *own_metadata(const cJSON *set, const char *map)
 {
-    const cJSON *all = json_path(set, "metadata", map, NULL);
+    const cJSON *all = json_get(set, "metadata", map);
     CLEANUP_JSON cJSON *own = cJSON_IsObject(all) ? json_copy(all) : json_new_object();
     json_remove(own, NEOSET_RELEASE_ANNOTATION);
     return own->child ? STEAL(own) : NULL;
@@ -402,7 +397,7 @@ static void add_rows(struct workload *workload)
         if (!forecast_has(forecast, FORECAST_REFUSED))
             forecast_statefulset_pods(input, forecast);
     } else {
-        if (cJSON_GetArraySize(json_get(input->object, "spec", "volumeClaimTemplates")) > 0) {
+        if (cJSON_GetArraySize(kube_claim_templates(input->object)) > 0) {
             input->claims = workload_list_once(workload, KUBE_CLAIM);
             input->quotas = workload_read_quotas(workload);
             forecast_neoset_volumes(input, forecast);
@@ -444,21 +439,18 @@ static void workload_begin(struct workload *workload, struct plan_shared *shared
                                   .input.context = workload,
                                   .err = err};
     workload->live = get(workload, item->resource, true);
-    if (workload->live && deployed_may_reset_replicas(workload->manifest, workload->live)) {
-        CLEANUP_FREE char *warning = xasprintf("warning: %s no longer sets spec.replicas: the plan keeps the "
-                                               "live value, but your deployment tool may reset it to 1",
-                                               item->name);
-        apply->wanted->say(apply->wanted->context, warning);
-    }
+    if (workload->live && deployed_may_reset_replicas(workload->manifest, workload->live))
+        apply_say(apply,
+                  "warning: %s no longer sets spec.replicas: the plan keeps the live value, but your "
+                  "deployment tool may reset it to 1",
+                  item->name);
 }
 
 static void warn_of_unmounted_claim(const struct workload *workload)
 {
-    const struct ctl_apply *wanted = workload->apply->wanted;
     CLEANUP_FREE char *text = template_unmounted_warning(json_get(workload->object, "spec"));
-    CLEANUP_FREE char *warning = text ? xasprintf("warning: %s: %s", workload->item->name, text) : NULL;
-    if (warning)
-        wanted->say(wanted->context, warning);
+    if (text)
+        apply_say(workload->apply, "warning: %s: %s", workload->item->name, text);
 }
 
 /* Whether the VolumeAttributesClass is known to be missing. False if this deployment creates it, or if the
@@ -476,15 +468,14 @@ static bool lacks_attributes_class(const struct workload *workload, const char *
 
 static void warn_of_missing_attributes_classes(const struct workload *workload)
 {
-    const struct ctl_apply *wanted = workload->apply->wanted;
-    JSON_EACH (template, json_get(workload->object, "spec", "volumeClaimTemplates")) {
+    JSON_EACH (template, kube_claim_templates(workload->object)) {
         const char *name = json_str(template, "spec", "volumeAttributesClassName");
         if (!name || !*name || !lacks_attributes_class(workload, name))
             continue;
-        CLEANUP_FREE char *warning = xasprintf("warning: %s: there is no VolumeAttributesClass %s, so a new "
-                                               "PVC may stay Pending. Create it first",
-                                               workload->item->name, name);
-        wanted->say(wanted->context, warning);
+        apply_say(workload->apply,
+                  "warning: %s: there is no VolumeAttributesClass %s, so a new PVC may stay Pending. Create "
+                  "it first",
+                  workload->item->name, name);
     }
 }
 
@@ -492,7 +483,6 @@ static void warn_of_attributes_classes(const struct workload *workload)
 {
     if (is_statefulset(workload) || !workload->input.claims)
         return;
-    const struct ctl_apply *wanted = workload->apply->wanted;
     struct set_view set;
     set_view_make(workload->object, &set);
     CLEANUP_JSON cJSON *differences = replacement_differences(&set, workload->object, workload->input.claims);
@@ -500,11 +490,10 @@ static void warn_of_attributes_classes(const struct workload *workload)
         const char *patch = json_str(claim, "patch"), *advice = json_str(claim, "advice");
         if (!patch && !advice)
             continue;
-        CLEANUP_FREE char *warning =
-            xasprintf("warning: %s: volumeAttributesClassName applies only to new PVCs, not to %s%s%s",
-                      workload->item->name, json_str(claim, "name"), patch ? ". To change it, run: " : ": ",
-                      patch ?: advice);
-        wanted->say(wanted->context, warning);
+        apply_say(workload->apply,
+                  "warning: %s: volumeAttributesClassName applies only to new PVCs, not to %s%s%s",
+                  workload->item->name, json_str(claim, "name"), patch ? ". To change it, run: " : ": ",
+                  patch ?: advice);
     }
 }
 

@@ -63,9 +63,8 @@ static bool is_unmarked(void *pod, const cJSON *neoset)
     return !mark;
 }
 
-static int fill_cancel(void *context, const cJSON *neoset, struct step_request *request, struct error **err)
+static int fill_cancel(void *context, const cJSON *, struct step_request *request, struct error **)
 {
-    (void)neoset, (void)err;
     const char *pod = context;
     request->body = replace_mark_patch(pod, NULL);
     request->fingerprint = xasprintf("unmark/%s", pod);

@@ -6,6 +6,7 @@
 #include "base/json_make.h"
 #include "journal/history.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 
 enum kube_resource replace_core_resource(const char *kind, const char *plural)
 {
@@ -77,7 +78,7 @@ int replace_read(struct replace *replace, struct error **err)
 
 const cJSON *replace_templates(const struct replace *replace)
 {
-    return json_get(replace->object, "spec", "volumeClaimTemplates");
+    return kube_claim_templates(replace->object);
 }
 
 static const cJSON *find_claim(const struct replace *replace, const cJSON *template)
@@ -146,7 +147,7 @@ static int read_unfinished(const struct replace *replace, cJSON **ret, struct er
 static bool needs_replacing_again(const struct replace *replace, const cJSON *unfinished, const cJSON *claim,
                                   const cJSON *template)
 {
-    const char *earlier = json_path_str(unfinished, HISTORY_TEMPLATES, kube_object_name(template), NULL);
+    const char *earlier = json_str(unfinished, HISTORY_TEMPLATES, kube_object_name(template));
     return kube_object_is_deleting(claim) || replacement_is_due(&replace->set, claim, template, earlier);
 }
 

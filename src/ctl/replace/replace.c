@@ -147,11 +147,11 @@ static void remove_mark_or_warn(struct replace *replace)
     CLEANUP_ERROR struct error *own = NULL;
     if (remove_mark(replace, &own) == 0)
         return;
-    CLEANUP_FREE char *warning =
-        xasprintf("NeoSet %s may still show the replacement of %s as unfinished, so that the next one would "
-                  "only resume it. Run `neosetctl continue --cancel %s -n %s`. The cause: %s",
-                  replace->set_name, replace->pod, replace->pod, replace->server->namespace, error_text(own));
-    warnings_print(&replace->server->warnings, warning);
+    warnings_printf(
+        &replace->server->warnings,
+        "NeoSet %s may still show the replacement of %s as unfinished, so that the next one would "
+        "only resume it. Run `neosetctl continue --cancel %s -n %s`. The cause: %s",
+        replace->set_name, replace->pod, replace->pod, replace->server->namespace, error_text(own));
 }
 
 /* An eviction that fails its precondition has used up a disruption of the PodDisruptionBudget for two

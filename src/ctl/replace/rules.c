@@ -2,17 +2,13 @@
 #include "ctl/replace/rules.h"
 
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "neoset/client/view_database.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/observed/budget.h"
 #include "neoset/model/rules/inherited_size.h"
 #include "neoset/model/rules/selector.h"
 #include "volume/earlier.h"
-
-static const cJSON *templates_of(const cJSON *object)
-{
-    return json_get(object, "spec", "volumeClaimTemplates");
-}
 
 char *replacement_claim_name(const cJSON *template, const char *pod)
 {
@@ -71,9 +67,9 @@ bool replacement_inherit_sizes(cJSON *object)
         return false;
     const char *adopted = kube_object_annotation(object, EARLIER_ADOPTED_ANNOTATION);
     bool inherits = false, stays_below = false;
-    JSON_EACH (template, templates_of(object)) {
+    JSON_EACH (template, kube_claim_templates(object)) {
         const char *name = kube_object_name(template);
-        const cJSON *accepted = json_path(object, "status", "acceptedStorage", name, NULL);
+        const cJSON *accepted = json_get(object, "status", "acceptedStorage", name);
         struct quantity value;
         CLEANUP_FREE char *request = NULL;
         (void)quantity_read(request_of(template), &value, &request, NULL);
@@ -184,7 +180,7 @@ cJSON *replacement_differences(const struct set_view *set, const cJSON *object, 
     (void)replacement_inherit_sizes(effective);
     cJSON *differences = json_new_array();
     JSON_EACH (claim, claims) {
-        JSON_EACH (template, templates_of(effective)) {
+        JSON_EACH (template, kube_claim_templates(effective)) {
             const char *pod = pod_of_claim(set, claim, template), *attributes = attributes_of(template);
             if (!pod)
                 continue;
@@ -281,7 +277,7 @@ static char *refuse_set(const struct replacement *replacement)
     const struct set_view *set = replacement->set;
     if (set->is_deleting)
         return xasprintf("NeoSet %s is being deleted, so nothing would recreate the pod", set->name);
-    if (cJSON_GetArraySize(templates_of(replacement->object)) == 0)
+    if (cJSON_GetArraySize(kube_claim_templates(replacement->object)) == 0)
         return xasprintf("NeoSet %s has no volumeClaimTemplates. To recreate the pod, delete it", set->name);
     if (!spec_has_ordinal(&set->spec, ordinal_of(replacement->name)))
         return xasprintf("it is not one of the %d replicas of NeoSet %s", set->spec.replicas, set->name);
@@ -350,7 +346,7 @@ static char *refuse_other_claims(const struct replacement *replacement)
 {
     const struct set_view *set = replacement->set;
     JSON_EACH (claim, replacement->claims) {
-        JSON_EACH (template, templates_of(replacement->object)) {
+        JSON_EACH (template, kube_claim_templates(replacement->object)) {
             const char *pod = pod_of_claim(set, claim, template);
             if (!pod || str_equal(pod, replacement->name))
                 continue;
@@ -452,7 +448,7 @@ static char *refuse_claim(const struct replacement *replacement, const cJSON *cl
     const cJSON *labels = json_get(replacement->object, "spec", "selector", "matchLabels");
     JSON_EACH (label, labels)
         if (cJSON_IsString(label) &&
-            !str_equal(json_path_str(claim, "metadata", "labels", label->string, NULL), label->valuestring))
+            !str_equal(json_str(claim, "metadata", "labels", label->string), label->valuestring))
             return xasprintf("the PVC %s lacks the NeoSet's labels, so it may be another workload's. If it "
                              "is this pod's: kubectl label pvc %s -n %s --overwrite %s=%s",
                              name, name, replacement->set->namespace, label->string, label->valuestring);
@@ -476,7 +472,7 @@ static char *refuse_smaller(const struct replacement *replacement, const cJSON *
 
 static char *refuse_claims(const struct replacement *replacement)
 {
-    JSON_EACH (template, templates_of(replacement->object)) {
+    JSON_EACH (template, kube_claim_templates(replacement->object)) {
         const char *volume = json_str(template, "spec", "volumeName");
         if (volume && *volume)
             return xasprintf("claim template %s names the PersistentVolume %s, so no new PVC could be bound",

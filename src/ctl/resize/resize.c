@@ -3,7 +3,7 @@
 #include "ctl/resize/commands.h"
 #include "ctl/resize/job.h"
 
-static const struct {
+static const struct command {
     const char *name;
     bool needs_server;
     int (*run)(const struct ctl_resize *run, struct error **err);
@@ -14,28 +14,26 @@ static const struct {
     {"resize expand", true, ctl_resize_expand},
 };
 
-static int find(const char *command)
+static const struct command *find(const char *name)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
-        if (str_equal(commands[i].name, command))
-            return (int)i;
-    return -1;
+    return FIND(command, commands, ARRAY_SIZE(commands), str_equal(command->name, name));
 }
 
 bool ctl_resize_has(const char *command)
 {
-    return find(command) >= 0;
+    return find(command) != NULL;
 }
 
 bool ctl_resize_needs_server(const char *command)
 {
-    PRE(ctl_resize_has(command));
-    return commands[find(command)].needs_server;
+    const struct command *found = find(command);
+    PRE(found);
+    return found->needs_server;
 }
 
 int ctl_resize(const struct ctl_resize *run, struct error **err)
 {
-    int i = find(option_command_name(run->options));
-    PRE(i >= 0);
-    return commands[i].run(run, err);
+    const struct command *command = find(option_command_name(run->options));
+    PRE(command);
+    return command->run(run, err);
 }

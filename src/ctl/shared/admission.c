@@ -135,12 +135,18 @@ static bool dry_run_for_forecast(void *context, const struct unjournaled_request
     return repetition->is_answered;
 }
 
+static void add_sentence(struct repetition *repetition, const char *message)
+{
+    if (message && !json_has_str(repetition->sentences, message))
+        json_append_str(repetition->sentences, message);
+}
+
 /* The planner's own dry runs: those of a new template, a patch, the hooks of an update and an expansion. */
 static void repeat_checks(struct repetition *repetition, const cJSON *object, const cJSON *pods)
 {
     struct ctl_server *server = repetition->session.server;
     CLEANUP_JSON cJSON *revisions = NULL, *claims = NULL;
-    (void)ctl_list(server, KUBE_REVISION, server->namespace, NULL, "ControllerRevisions", &revisions, NULL);
+    (void)ctl_list_revisions(server, &revisions, NULL);
     (void)ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", &claims, NULL);
     const struct forecast_input input = {.object = object,
                                          .live = object,
@@ -154,20 +160,15 @@ static void repeat_checks(struct repetition *repetition, const cJSON *object, co
     CLEANUP_FORECAST struct forecast forecast = {0};
     forecast_neoset_volumes(&input, &forecast);
     forecast_neoset_pods(&input, &forecast);
-    EACH (row, forecast.rows, forecast.count) {
-        const char *message = find_denial(repetition->denials, row->why);
-        if (message && !json_has_str(repetition->sentences, message))
-            json_append_str(repetition->sentences, message);
-    }
+    EACH (row, forecast.rows, forecast.count)
+        add_sentence(repetition, find_denial(repetition->denials, row->why));
 }
 
 /* Takes the verdict. */
 static void add_verdict(struct repetition *repetition, struct ctl_verdict verdict)
 {
-    const char *message = verdict.words ? kube_denial_message(verdict.words) : NULL;
     repetition->lacks_permission |= verdict.lacks_permission;
-    if (message && !json_has_str(repetition->sentences, message))
-        json_append_str(repetition->sentences, message);
+    add_sentence(repetition, verdict.words ? kube_denial_message(verdict.words) : NULL);
     ctl_verdict_done(&verdict);
 }
 

@@ -2,6 +2,7 @@
 #include "ctl/shared/cluster.h"
 
 #include "base/json_make.h"
+#include "ctl/shared/errors.h"
 #include "env/url.h"
 #include "journal/history.h"
 #include "kube/object.h"
@@ -19,9 +20,7 @@ static int get_uid(struct ctl_server *server, const char *path, char **ret, stru
         *ret = xstrdup_or_null(kube_object_uid(object));
     if (r == 0 || r == -ERROR_NOT_FOUND || r == -ERROR_FORBIDDEN || r == -ERROR_UNSUPPORTED)
         return 0;
-    if (err)
-        *err = STEAL(own);
-    return r;
+    return ctl_pass_error(r, &own, err);
 }
 
 static int get_namespace_uid(struct ctl_server *server, const char *name, char **ret, struct error **err)

@@ -50,8 +50,19 @@ static const char *remedy(const cJSON *value, const char *wanted)
 
 static const cJSON *property(const cJSON *schema, const char *name)
 {
-    const cJSON *named = json_path(schema, "properties", name, NULL);
+    const cJSON *named = json_get(schema, "properties", name);
     return named ? named : json_get(schema, "additionalProperties");
+}
+
+/* The schema of a member, given that of its parent. key is NULL for an item of a list. */
+static const cJSON *schema_of(const cJSON *member, const char *key, const cJSON *parent,
+                              const cJSON *metadata)
+{
+    if (!key)
+        return json_get(parent, "items");
+    bool is_metadata = str_equal(key, "metadata") && !json_get(parent, "additionalProperties") &&
+                       (parent || cJSON_IsObject(member));
+    return is_metadata ? metadata : property(parent, key);
 }
 
 /* The CRD types labels and annotations only in the pod template's metadata, so that schema serves for all
@@ -71,12 +82,7 @@ static int check_value(const cJSON *value, const cJSON *schema, const cJSON *met
         /* YAML reads {team:shop} as the key "team:shop" with the value null. */
         if (key && cJSON_IsNull(member) && strchr(key, ':'))
             return error_set(err, ERROR_INVALID, "%s has no value: put a space after the colon", below);
-        const cJSON *own = !key ? json_get(schema, "items")
-                           : str_equal(key, "metadata") && !json_get(schema, "additionalProperties") &&
-                                   (schema || cJSON_IsObject(member))
-                               ? metadata
-                               : property(schema, key);
-        int r = check_value(member, own, metadata, below, err);
+        int r = check_value(member, schema_of(member, key, schema, metadata), metadata, below, err);
         if (r < 0)
             return r;
     }
@@ -113,8 +119,8 @@ static const char *find_message(const struct yaml_documents *definitions, const 
     for (const char *at = cause; at && (at = strstr(at, ": ")) != NULL;) {
         at += strlen(": ");
         CLEANUP_FREE char *quoted = xasprintf("'%s'", at);
-        for (size_t i = 0; i < definitions->count; i++)
-            if (has_message(definitions->items[i], at, quoted))
+        EACH (definition, definitions->items, definitions->count)
+            if (has_message(*definition, at, quoted))
                 return at;
     }
     return NULL;

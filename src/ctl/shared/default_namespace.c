@@ -4,32 +4,18 @@
 #include "kube/object.h"
 #include "volume/backup.h"
 
-static int get(struct ctl_server *server, enum kube_resource resource, const char *namespace,
-               const char *name)
-{
-    CLEANUP_FREE char *path = kube_path(resource, namespace, name, NULL);
-    CLEANUP_JSON cJSON *object = NULL;
-    return ctl_get(server, path, name, &object, NULL);
-}
-
-/* A job that was cancelled during a resize can leave the StatefulSet deleted and its pods running. Only the
- * manifest backup then shows that the workload is in this namespace. */
-static bool has_backup(struct ctl_server *server, const char *namespace, const char *name)
-{
-    CLEANUP_JSON cJSON *backups = NULL;
-    (void)ctl_list(server, KUBE_REVISION, namespace, BACKUP_LABEL, "ControllerRevisions", &backups, NULL);
-    return backup_find_for_resize(backups, NULL, name, NULL) != NULL;
-}
-
 /* A StatefulSet and a NeoSet of one name are the same workload, before and after its migration. */
 static int get_workload(struct ctl_server *server, enum kube_resource resource, const char *namespace,
                         const char *name)
 {
-    int r = get(server, resource, namespace, name);
+    int r = ctl_check_exists(server, resource, namespace, name);
     if (r == 0 || resource == KUBE_GITLABCORE)
         return r;
     enum kube_resource other = resource == KUBE_NEOSET ? KUBE_STATEFULSET : KUBE_NEOSET;
-    bool exists = get(server, other, namespace, name) == 0 || has_backup(server, namespace, name);
+    /* A job that was cancelled during a resize can leave the StatefulSet deleted and its pods running. Only
+     * the manifest backup then shows that the workload is in this namespace. */
+    bool exists = ctl_check_exists(server, other, namespace, name) == 0 ||
+                  ctl_has_resize_backup(server, namespace, name);
     return exists ? 0 : r;
 }
 

@@ -12,8 +12,10 @@ static bool is_image_of_container(const cJSON *template, const char *image)
 
 static bool has_foreign_gate(const cJSON *template)
 {
-    return JSON_ANY(gate, json_get(template, "spec", "readinessGates"),
-                    !str_equal(json_str(gate, "conditionType"), NEOSET_GATE));
+    JSON_EACH (gate, json_get(template, "spec", "readinessGates"))
+        if (!str_equal(json_str(gate, "conditionType"), NEOSET_GATE))
+            return true;
+    return false;
 }
 
 /* Asks the planner's rules what a new tag of the image would do to a pod that has the readiness gate. The tag
@@ -24,8 +26,8 @@ static bool new_tag_recreates(const struct neoset_spec *spec, const cJSON *templ
     static const char *const lists[] = {"containers", "initContainers"};
     CLEANUP_JSON cJSON *next = json_copy(template);
     CLEANUP_FREE char *next_image = xasprintf("%s-next", image);
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
-        JSON_EACH_MUTABLE (container, json_get(next, "spec", lists[i]))
+    EACH (list, lists, ARRAY_SIZE(lists))
+        JSON_EACH_MUTABLE (container, json_get(next, "spec", *list))
             if (only ? str_equal(json_str(container, "name"), only)
                      : str_equal(json_str(container, "image"), image))
                 json_set_str(container, "image", next_image);

@@ -3,6 +3,7 @@
 
 #include "audit/load/record.h"
 #include "base/time_text.h"
+#include "ctl/shared/errors.h"
 #include "ctl/shared/own_journal.h"
 #include "ctl/shared/state_path.h"
 #include "journal/lock.h"
@@ -36,8 +37,6 @@ bool ctl_journals_exist(void)
  * cause. This adds what the journal cannot know: that it can be moved or replaced, and what that loses. */
 int ctl_journal_unusable(const struct error *why, struct error **err)
 {
-    bool is_refusal =
-        why->code == ERROR_FORBIDDEN || why->code == ERROR_INVALID || why->code == ERROR_REFUSED;
     CLEANUP_FREE char *path = ctl_journal_path(1);
     const char *rest =
         why->code == ERROR_LOCKED ? ""
@@ -47,7 +46,7 @@ int ctl_journal_unusable(const struct error *why, struct error **err)
               "its -wal and -shm files. Then rerun any interrupted command: it resumes from the "
               "cluster state. Without this journal, `neosetctl continue` finds a resize only if the "
               "StatefulSet's manifest is already backed up in the cluster";
-    return error_set(err, is_refusal ? ERROR_FAILED : why->code,
+    return error_set(err, ctl_is_refusal(-(int)why->code) ? ERROR_FAILED : why->code,
                      "your journal cannot be used, so nothing is written: %s%s", error_text(why), rest);
 }
 
@@ -62,18 +61,12 @@ static bool take_operation(void *context, const struct journal_operation_record 
 static bool note_lost_sibling(void *context, const struct journal_operation_record *ended)
 {
     struct ctl_journals *journals = context;
-    for (size_t i = 0; ended->outcome && !str_equal(ended->outcome, "completed") && i < journals->count;
-         i++) {
-        struct ctl_unfinished *one = &journals->items[i];
+    if (!ended->outcome || str_equal(ended->outcome, "completed"))
+        return true;
+    EACH_MUTABLE (one, journals->items, journals->count)
         one->has_lost_sibling |= ended->ended_us > one->record->begun_us &&
                                  ctl_request_resizes(&one->request, ended->namespace, ended->name);
-    }
     return true;
-}
-
-static bool is_kind_of_edit(const char *kind)
-{
-    return IS_ONE_OF(kind, "settings", "undo", "settle");
 }
 
 /* A journal that another command is just creating can look truncated, or like a bad copy. That command holds
@@ -113,7 +106,7 @@ static int read_journal(struct ctl_server *server, struct ctl_journals *journals
         one->journal = number;
         r = ctl_evidence_read(reader, one->record, &one->evidence, &own);
         one->request = ctl_request_read(one->evidence.detail);
-        one->is_edit = is_kind_of_edit(one->record->kind);
+        one->is_edit = IS_ONE_OF(one->record->kind, "settings", "undo", "settle");
         one->is_running = meta->lives && one->evidence.last_run == meta->newest_run;
     }
     if (r == 0 && journals->count > first)
@@ -145,10 +138,10 @@ int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struc
 
 void ctl_journals_done(struct ctl_journals *journals)
 {
-    EACH_MUTABLE (journal, journals->items, journals->count) {
-        free(journal->record);
-        ctl_evidence_done(&journal->evidence);
-        ctl_request_done(&journal->request);
+    EACH_MUTABLE (one, journals->items, journals->count) {
+        free(one->record);
+        ctl_evidence_done(&one->evidence);
+        ctl_request_done(&one->request);
     }
     free(journals->items);
     *journals = (struct ctl_journals){0};
@@ -176,15 +169,20 @@ bool ctl_journals_select(const struct ctl_journals *journals, const struct ctl_u
                          const struct ctl_server *server, const char *name)
 {
     const struct journal_operation_record *record = one->record;
-    for (size_t i = 0; name && one->is_here && i < journals->count; i++) {
-        const struct ctl_unfinished *named = &journals->items[i];
-        if (includes(named, server, name) &&
-            (named == one || ctl_request_is_same(&named->request, &one->request) ||
-             (str_equal(record->kind, "resize") &&
-              ctl_request_resizes(&named->request, record->namespace, record->name))))
+    if (!name)
+        return is_in_scope(one, server);
+    if (!one->is_here)
+        return false;
+    EACH (named, journals->items, journals->count) {
+        if (!includes(named, server, name))
+            continue;
+        if (named == one || ctl_request_is_same(&named->request, &one->request))
+            return true;
+        if (str_equal(record->kind, "resize") &&
+            ctl_request_resizes(&named->request, record->namespace, record->name))
             return true;
     }
-    return !name && is_in_scope(one, server);
+    return false;
 }
 
 /* How well a journal suits a new command, from worst to best. The unfinished work that may be in the

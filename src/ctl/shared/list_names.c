@@ -19,9 +19,9 @@ struct listing {
 static void listed(void *context, cJSON *items, const struct kube_answer *)
 {
     struct listing *listing = context;
-    JSON_EACH (item, items)
-        if (kube_object_name(item))
-            json_append_str(listing->names, kube_object_name(item));
+    JSON_EACH (object, items)
+        if (kube_object_name(object))
+            json_append_str(listing->names, kube_object_name(object));
     json_delete(items);
     listing->list = NULL;
     env_stop(listing->env);
@@ -80,8 +80,8 @@ static void list_each(struct env *env, struct kube_client *client, const struct 
 cJSON *ctl_list_names(const struct ctl_names_query *query)
 {
     cJSON *names_by_kind = json_new_object();
-    for (size_t i = 0; i < query->count; i++)
-        json_set_item(names_by_kind, kube_resource_info(query->resources[i])->kind, json_new_array());
+    EACH (resource, query->resources, query->count)
+        json_set_item(names_by_kind, kube_resource_info(*resource)->kind, json_new_array());
     struct env *env = env_real_make();
     struct kube_client *client = make_client(env, query);
     if (client) {

@@ -32,24 +32,28 @@ static void give(cJSON *entries, const cJSON *like, const cJSON *fields, const c
     kube_fields_add(fields_of(entry), fields);
 }
 
-/* The fields of a server-side applier that manages spec.FIELD, or with NULL any of spec. */
-static cJSON *applied_fields(const cJSON *entries, const char *field)
+static bool applies_spec(const cJSON *entry)
+{
+    return str_equal(json_str(entry, "operation"), "Apply") && json_get(fields_of(entry), "f:spec");
+}
+
+/* The fields of the server-side applier that manages the selector, or NULL. */
+static cJSON *deployed_fields(const cJSON *entries)
 {
     JSON_EACH (entry, entries)
-        if (str_equal(json_str(entry, "operation"), "Apply") &&
-            json_path(fields_of(entry), "f:spec", field, NULL))
+        if (applies_spec(entry) && json_get(fields_of(entry), "f:spec", "f:selector"))
             return fields_of(entry);
     return NULL;
 }
 
 bool managers_spec_is_applied(const cJSON *object)
 {
-    return applied_fields(json_get(object, "metadata", "managedFields"), NULL) != NULL;
+    return JSON_ANY(entry, json_get(object, "metadata", "managedFields"), applies_spec(entry));
 }
 
 const cJSON *managers_deployed_fields(const cJSON *object)
 {
-    return applied_fields(json_get(object, "metadata", "managedFields"), "f:selector");
+    return deployed_fields(json_get(object, "metadata", "managedFields"));
 }
 
 /* The fields of the template that are not handed to the deploying tool, because its next apply would remove
@@ -64,10 +68,10 @@ static cJSON *lasting_fields(const cJSON *template)
     json_add_object(metadata, ".");
     json_add_object(annotations, ".");
     json_add_object(annotations, "f:" EDIT_RESTARTED_AT);
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        JSON_EACH (container, json_get(template, "f:spec", lists[i]))
+    EACH (list, lists, ARRAY_SIZE(lists)) {
+        JSON_EACH (container, json_get(template, "f:spec", *list))
             if (container->string && !json_get(container, "."))
-                json_add_object(json_add_object(json_ensure_object(spec, lists[i]), container->string),
+                json_add_object(json_add_object(json_ensure_object(spec, *list), container->string),
                                 "f:image");
     }
     return lasting;
@@ -82,7 +86,7 @@ cJSON *managers_after_patch(const cJSON *object)
     /* An apply never removes a field that has no manager, so the template's fields that an undo brought back
      * go to the deploying tool. That is the manager of the selector, which every full manifest has. */
     cJSON *template = json_get(ours, "f:spec", "f:template");
-    cJSON *deployed = json_get(applied_fields(entries, "f:selector"), "f:spec");
+    cJSON *deployed = json_get(deployed_fields(entries), "f:spec");
     CLEANUP_JSON cJSON *lasting = lasting_fields(template);
     kube_fields_remove(template, lasting);
     if (deployed && template && template->child)
@@ -110,20 +114,20 @@ static cJSON *share_of(const cJSON *entry, const cJSON *ours)
     cJSON *spec = json_get(fields, "f:spec"), *strategy = json_get(spec, "f:updateStrategy");
     cJSON *const maps[] = {strategy, json_get(strategy, "f:rollingUpdate"), json_get(spec, "f:ordinals"),
                            json_get(spec, "f:persistentVolumeClaimRetentionPolicy")};
-    for (size_t i = 0; i < ARRAY_SIZE(maps); i++)
-        if (cJSON_IsObject(maps[i]) && !maps[i]->child)
-            json_add_object(maps[i], ".");
+    EACH (map, maps, ARRAY_SIZE(maps))
+        if (cJSON_IsObject(*map) && !(*map)->child)
+            json_add_object(*map, ".");
     return kube_fields_covered(fields_of(ours), fields);
 }
 
 cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset)
 {
     CLEANUP_JSON cJSON *entries = copy_entries(neoset);
-    cJSON *entry = kube_fields_entry(entries, CTL_FIELD_MANAGER, "Update");
-    if (!entry)
+    cJSON *own_entry = kube_fields_entry(entries, CTL_FIELD_MANAGER, "Update");
+    if (!own_entry)
         return NULL;
-    CLEANUP_JSON cJSON *ours = cJSON_DetachItemViaPointer(entries, entry);
-    cJSON_ArrayForEach (entry, json_get(statefulset, "metadata", "managedFields")) {
+    CLEANUP_JSON cJSON *ours = cJSON_DetachItemViaPointer(entries, own_entry);
+    JSON_EACH (entry, json_get(statefulset, "metadata", "managedFields")) {
         CLEANUP_JSON cJSON *covered = share_of(entry, ours);
         if (!covered || str_equal(json_str(entry, "subresource"), "status"))
             continue;
@@ -167,9 +171,8 @@ cJSON *managers_after_undo(const cJSON *statefulset, const cJSON *neoset, const 
 cJSON *managers_other_tool(const cJSON *object)
 {
     const cJSON *entries = json_get(object, "metadata", "managedFields");
-    const cJSON *tool = kube_fields_entry(entries, "helm", "Apply");
-    if (!tool)
-        tool = kube_fields_entry(entries, "kubectl", "Apply");
+    const cJSON *tool =
+        kube_fields_entry(entries, "helm", "Apply") ?: kube_fields_entry(entries, "kubectl", "Apply");
     if (!tool)
         return NULL;
     CLEANUP_JSON cJSON *returned = managers_after_apply(object, tool);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/shared/manifest.h"
 #include "base/documents.h"
+#include "base/json_index.h"
 #include "cli/warnings.h"
 #include "ctl/shared/helm_check.h"
 #include "ctl/shared/helm_folded.h"
@@ -13,7 +14,6 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <uthash.h>
 
 enum {
     INPUT_MAX = 64 << 20, /* bytes in all files together; base/yaml.h has the same limit for one file */
@@ -90,7 +90,7 @@ static int check(const struct manifest *manifest, struct error **err)
  * a different namespace. */
 static int check_is_text(const struct manifest *manifest, const char *field, struct error **err)
 {
-    const cJSON *value = json_path(manifest->object, "metadata", field, NULL);
+    const cJSON *value = json_get(manifest->object, "metadata", field);
     if (!value || cJSON_IsString(value) || cJSON_IsNull(value))
         return 0;
     CLEANUP_FREE char *text = json_print(value);
@@ -105,10 +105,8 @@ static int check_name(const struct manifest *manifest, struct error **err)
     int r = check_is_text(manifest, "name", err);
     if (r == 0)
         r = check_is_text(manifest, "namespace", err);
-    if (r < 0)
+    if (r < 0 || kube_object_name(manifest->object))
         return r;
-    if (kube_object_name(manifest->object))
-        return 0;
     if (json_get(manifest->object, "metadata", "generateName"))
         return error_set(err, ERROR_INVALID,
                          "%s: the %s has generateName, which apply does not support: set metadata.name, or "
@@ -227,10 +225,7 @@ static bool is_helm_progress(const char *at)
         "Saving *", "Downloading *", "Already downloaded *", "Dependency *", "Archiving *",
         "Repository from local path: *", "Could not verify * (Skipping)*", "Deleting outdated charts*"};
     CLEANUP_FREE char *line = xstrndup(at, strcspn(at, "\r\n"));
-    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
-        if (fnmatch(patterns[i], line, 0) == 0)
-            return true;
-    return false;
+    return ANY(pattern, patterns, ARRAY_SIZE(patterns), fnmatch(*pattern, line, 0) == 0);
 }
 
 /* `helm template` prints these lines before its first "---" when it downloads a chart. They become blank, so
@@ -395,47 +390,29 @@ int manifests_read_for_filter(const struct options *options, struct manifests *r
 
 /* --- duplicates ----------------------------------------------------------------------------------------- */
 
-struct named {
-    const struct manifest *manifest;
-    UT_hash_handle hh;
-    char key[];
-};
-
-static struct named *named_make(const struct manifest *manifest)
+/* "GROUP/KIND/NAMESPACE/NAME". The caller frees it. */
+static char *identity_of(const cJSON *object)
 {
-    const char *version = json_str(manifest->object, "apiVersion");
-    const char *slash = strchr(version, '/');
-    const char *namespace = kube_object_namespace(manifest->object);
-    CLEANUP_FREE char *key = xasprintf("%.*s/%s/%s/%s", slash ? (int)(slash - version) : 0, version,
-                                       json_str(manifest->object, "kind"), namespace ? namespace : "",
-                                       kube_object_name(manifest->object));
-    size_t size = strlen(key) + 1;
-    struct named *named = xcalloc(1, sizeof *named + size);
-    named->manifest = manifest;
-    memcpy(named->key, key, size);
-    return named;
+    const char *version = json_str(object, "apiVersion"), *slash = strchr(version, '/');
+    return xasprintf("%.*s/%s/%s/%s", slash ? (int)(slash - version) : 0, version, json_str(object, "kind"),
+                     kube_object_namespace(object) ?: "", kube_object_name(object));
 }
 
 int manifests_check_unique(const struct manifests *manifests, struct error **err)
 {
-    struct named *all = NULL, *named, *next;
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < manifests->count; i++) {
-        struct named *other = NULL;
-        named = named_make(&manifests->items[i]);
-        HASH_FIND_STR(all, named->key, other);
-        if (other) {
-            CLEANUP_FREE char *second = manifest_text(named->manifest);
-            r = error_set(err, ERROR_INVALID, "%s is defined twice, first in %s: remove one definition",
-                          second, other->manifest->origin);
-            free(named);
-        } else {
-            HASH_ADD_STR(all, key, named);
+    CLEANUP_JSON_INDEX struct json_index seen = {0};
+    EACH (manifest, manifests->items, manifests->count) {
+        CLEANUP_FREE char *identity = identity_of(manifest->object);
+        struct json_nodes same = json_index_find(&seen, "%s", identity);
+        if (same.count > 0) {
+            const struct manifest *first =
+                FIND(other, manifests->items, manifests->count, other->object == same.items[0]);
+            ENSURE(first);
+            CLEANUP_FREE char *second = manifest_text(manifest);
+            return error_set(err, ERROR_INVALID, "%s is defined twice, first in %s: remove one definition",
+                             second, first->origin);
         }
+        json_index_add(&seen, manifest->object, "%s", identity);
     }
-    HASH_ITER (hh, all, named, next) {
-        HASH_DEL(all, named);
-        free(named);
-    }
-    return r;
+    return 0;
 }

@@ -21,15 +21,15 @@ void ctl_request_write(const struct ctl_request *request, const char *operation_
     if (request->resize_count == 0 || !str_equal(operation_kind, "resize"))
         return;
     cJSON *sets = json_new_array();
-    for (size_t i = 0; i < request->resize_count; i++)
-        json_append_str(sets, request->resizes[i]);
+    EACH (resize, request->resizes, request->resize_count)
+        json_append_str(sets, *resize);
     json_set_item(detail, HISTORY_REQUEST_SETS, sets);
 }
 
 void ctl_request_done(struct ctl_request *request)
 {
-    for (size_t i = 0; i < request->resize_count; i++)
-        free(request->resizes[i]);
+    EACH (resize, request->resizes, request->resize_count)
+        free(*resize);
     free(request->resizes);
     free(request->id);
     *request = (struct ctl_request){0};
@@ -44,10 +44,7 @@ void ctl_request_add_resize(struct ctl_request *request, const char *namespace, 
 bool ctl_request_resizes(const struct ctl_request *request, const char *namespace, const char *name)
 {
     CLEANUP_FREE char *key = request->resize_count > 0 ? xasprintf("%s/%s", namespace, name) : NULL;
-    for (size_t i = 0; i < request->resize_count; i++)
-        if (str_equal(request->resizes[i], key))
-            return true;
-    return false;
+    return ANY(resize, request->resizes, request->resize_count, str_equal(*resize, key));
 }
 
 bool ctl_request_is_same(const struct ctl_request *a, const struct ctl_request *b)

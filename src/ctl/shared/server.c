@@ -2,6 +2,7 @@
 #include "ctl/shared/server.h"
 #include "base/time_text.h"
 #include "control/gateway/gateway.h"
+#include "ctl/shared/errors.h"
 #include "kube/discovery.h"
 #include "kube/list.h"
 #include "kube/object.h"
@@ -26,11 +27,11 @@ static char *cluster_flags_of(const struct options *options)
 {
     static const char *const names[] = {"kubeconfig", "context"};
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+    EACH (name, names, ARRAY_SIZE(names)) {
         CLEANUP_FREE char *word =
-            option_is_given(options, names[i]) ? str_shell_word(option_text(options, names[i])) : NULL;
+            option_is_given(options, *name) ? str_shell_word(option_text(options, *name)) : NULL;
         if (word)
-            buf_addf(&text, " --%s %s", names[i], word);
+            buf_addf(&text, " --%s %s", *name, word);
     }
     return buf_take(&text);
 }
@@ -51,10 +52,8 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
                          "--namespace and --all-namespaces contradict each other: give one of them");
     ret->cluster_flags = cluster_flags_of(options);
     const char *command = option_command_name(options);
-    static const char *const rollout_words[] = {"undo", "restart", "history", "pause", "resume"};
-    for (size_t i = 0; i < ARRAY_SIZE(rollout_words); i++)
-        if (str_equal(command, rollout_words[i]))
-            ret->rollout_word = command;
+    if (IS_ONE_OF(command, "undo", "restart", "history", "pause", "resume"))
+        ret->rollout_word = command;
     ret->env = env_real_make();
     /* For `settle`, --as gives the step's outcome, not a user to impersonate. */
     bool as_user = !str_equal(command, "settle");
@@ -187,6 +186,17 @@ static bool wait_for_answer(const struct ctl_server *server, struct question *qu
     return question->is_answered;
 }
 
+/* Hands the response or the error over to the caller. */
+static int take_answer(struct question *question, cJSON **ret, struct error **err)
+{
+    CLEANUP_ERROR struct error *own = question->err;
+    if (question->result == 0) {
+        ENSURE(question->answer);
+        *ret = question->answer;
+    }
+    return ctl_pass_error(question->result, &own, err);
+}
+
 static void on_pause_over(void *context)
 {
     struct question *question = context;
@@ -210,15 +220,32 @@ int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON
     struct kube_call *call = kube_get(server->client, path, server->timeout_us, answered, &question);
     if (!wait_for_answer(server, &question))
         kube_call_cancel(server->client, &call);
-    if (question.result < 0) {
-        if (err)
-            *err = STEAL(question.err);
-        error_free(question.err);
-        return question.result;
-    }
-    ENSURE(question.answer);
-    *ret = question.answer;
-    return 0;
+    return take_answer(&question, ret, err);
+}
+
+int ctl_get_object(struct ctl_server *server, struct kube_ref ref, cJSON **ret, struct error **err)
+{
+    const char *kind = kube_resource_info(ref.resource)->kind;
+    CLEANUP_FREE char *path = kube_path(ref.resource, ref.namespace, ref.name, NULL);
+    CLEANUP_FREE char *what = ref.namespace
+                                  ? xasprintf("%s %s in namespace %s", kind, ref.name, ref.namespace)
+                                  : xasprintf("%s %s", kind, ref.name);
+    return ctl_get(server, path, what, ret, err);
+}
+
+cJSON *ctl_find(struct ctl_server *server, enum kube_resource resource, const char *namespace,
+                const char *name)
+{
+    cJSON *object = NULL;
+    (void)ctl_get_object(server, (struct kube_ref){resource, namespace, name}, &object, NULL);
+    return object;
+}
+
+int ctl_check_exists(struct ctl_server *server, enum kube_resource resource, const char *namespace,
+                     const char *name)
+{
+    CLEANUP_JSON cJSON *object = NULL;
+    return ctl_get_object(server, (struct kube_ref){resource, namespace, name}, &object, NULL);
 }
 
 /* --- a resource that is not served --- */
@@ -240,14 +267,8 @@ static int explain_unknown(struct ctl_server *server, struct error *own, struct 
     kube_discover(server->client, KUBE_NEOSET, server->timeout_us, discovered, &question);
     while (!question.is_answered)
         env_run(question.env);
-    struct error *said = question.result < 0 ? question.err : own;
-    if (said != own)
-        error_free(own);
-    if (err)
-        *err = said;
-    else
-        error_free(said);
-    return -ERROR_UNSUPPORTED;
+    CLEANUP_ERROR struct error *unconfirmed = own, *confirmed = question.err;
+    return ctl_pass_error(-ERROR_UNSUPPORTED, confirmed ? &confirmed : &unconfirmed, err);
 }
 
 /* --- lists --- */
@@ -276,17 +297,27 @@ int ctl_list(struct ctl_server *server, enum kube_resource resource, const char 
         kube_list_start(server->client, resource, namespace, selector, server->timeout_us, listed, &question);
     if (!wait_for_answer(server, &question))
         kube_list_cancel(&list);
-    if (question.result == 0) {
-        *ret = question.answer;
-        return 0;
-    }
     if (question.result == -ERROR_UNSUPPORTED && resource == KUBE_NEOSET)
         return explain_unknown(server, question.err, err);
-    if (err)
-        *err = question.err;
-    else
-        error_free(question.err);
-    return question.result;
+    return take_answer(&question, ret, err);
+}
+
+int ctl_list_revisions(struct ctl_server *server, cJSON **ret, struct error **err)
+{
+    CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
+    return ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, ret, err);
+}
+
+int ctl_list_backups(struct ctl_server *server, const char *namespace, cJSON **ret, struct error **err)
+{
+    return ctl_list(server, KUBE_REVISION, namespace, BACKUP_LABEL, "ControllerRevisions", ret, err);
+}
+
+bool ctl_has_resize_backup(struct ctl_server *server, const char *namespace, const char *name)
+{
+    CLEANUP_JSON cJSON *backups = NULL;
+    (void)ctl_list_backups(server, namespace, &backups, NULL);
+    return backup_find_for_resize(backups, NULL, name, NULL) != NULL;
 }
 
 /* --- NeoSets -------------------------------------------------------------------------------------------- */
@@ -296,9 +327,9 @@ static char *names_of(const cJSON *items, bool has_namespaces)
 {
     struct buf text = BUF_INIT((size_t)64 * 1024);
     int count = 0;
-    JSON_EACH (item, items) {
-        const char *name = kube_object_name(item);
-        const char *namespace = kube_object_namespace(item);
+    JSON_EACH (object, items) {
+        const char *name = kube_object_name(object);
+        const char *namespace = kube_object_namespace(object);
         if (!name || count++ >= NAMES_SHOWN_MAX)
             continue;
         buf_addf(&text, "%s%s%s%s", text.length > 0 ? ", " : "", has_namespaces && namespace ? namespace : "",
@@ -314,16 +345,8 @@ static char *names_of(const cJSON *items, bool has_namespaces)
 static bool is_on_its_way_back(struct ctl_server *server, const char *name)
 {
     CLEANUP_JSON cJSON *kept = NULL;
-    (void)ctl_list(server, KUBE_REVISION, server->namespace, BACKUP_LABEL, "ControllerRevisions", &kept,
-                   NULL);
+    (void)ctl_list_backups(server, server->namespace, &kept, NULL);
     return JSON_ANY(revision, kept, str_equal(kube_object_annotation(revision, BACKUP_ADOPTED_BY), name));
-}
-
-static bool exists(struct ctl_server *server, enum kube_resource resource, const char *name)
-{
-    CLEANUP_FREE char *path = kube_path(resource, server->namespace, name, NULL);
-    CLEANUP_JSON cJSON *object = NULL;
-    return ctl_get(server, path, name, &object, NULL) == 0;
 }
 
 /* Builds the error. It lists the NeoSets in this or other namespaces, since the name or -n is probably
@@ -337,7 +360,7 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
                          "no NeoSet %s in namespace %s: its conversion back to a StatefulSet was "
                          "interrupted; run `neosetctl continue -n %s`",
                          name, server->namespace, server->namespace);
-    if (exists(server, KUBE_STATEFULSET, name))
+    if (ctl_check_exists(server, KUBE_STATEFULSET, server->namespace, name) == 0)
         return error_set(err, ERROR_NOT_FOUND,
                          "no NeoSet %s in namespace %s, but a StatefulSet. For its rollout, run "
                          "`kubectl rollout %s statefulset/%s -n %s`. `neosetctl why statefulset/%s -n %s` "
@@ -345,13 +368,13 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
                          name, server->namespace, server->rollout_word ?: "status", name, server->namespace,
                          name, server->namespace);
     (void)ctl_list(server, KUBE_NEOSET, server->namespace, NULL, "NeoSets", &here, NULL);
-    if (here && cJSON_GetArraySize(here) > 0) {
+    if (cJSON_GetArraySize(here) > 0) {
         CLEANUP_FREE char *names = names_of(here, false);
         return error_set(err, ERROR_NOT_FOUND, "no NeoSet %s in namespace %s; found: %s", name,
                          server->namespace, names);
     }
     (void)ctl_list(server, KUBE_NEOSET, NULL, NULL, "NeoSets", &everywhere, NULL);
-    if (everywhere && cJSON_GetArraySize(everywhere) > 0) {
+    if (cJSON_GetArraySize(everywhere) > 0) {
         CLEANUP_FREE char *names = names_of(everywhere, true);
         return error_set(err, ERROR_NOT_FOUND,
                          "no NeoSet %s in namespace %s; found in other namespaces: %s (use -n NAMESPACE)",
@@ -373,23 +396,17 @@ int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret)
 
 int ctl_get_set(struct ctl_server *server, const char *name, cJSON **ret, struct error **err)
 {
-    CLEANUP_FREE char *path = kube_path(KUBE_NEOSET, server->namespace, name, NULL);
-    CLEANUP_FREE char *what = xasprintf("NeoSet %s in namespace %s", name, server->namespace);
     CLEANUP_ERROR struct error *own = NULL;
-    int r = ctl_get(server, path, what, ret, &own);
-    if (r == 0)
-        return 0;
+    int r = ctl_get_object(server, (struct kube_ref){KUBE_NEOSET, server->namespace, name}, ret, &own);
     if (NEOSET_BRIDGE && (r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED) &&
-        exists(server, KUBE_GITLABCORE, name))
-        return error_set(err, ERROR_NOT_FOUND,
-                         "no NeoSet %s in namespace %s; for the GitLabCore, run "
-                         "`neosetctl status gitlabcore/%s -n %s`",
-                         name, server->namespace, name, server->namespace);
+        ctl_check_exists(server, KUBE_GITLABCORE, server->namespace, name) == 0)
+        return error_set(
+            err, ERROR_NOT_FOUND,
+            "no NeoSet %s in namespace %s; for the GitLabCore, run `neosetctl status gitlabcore/%s -n %s`",
+            name, server->namespace, name, server->namespace);
     if (r == -ERROR_UNSUPPORTED)
         return explain_unknown(server, STEAL(own), err);
     if (r == -ERROR_NOT_FOUND)
         return no_such_set(server, name, err);
-    if (err)
-        *err = STEAL(own);
-    return r;
+    return ctl_pass_error(r, &own, err);
 }

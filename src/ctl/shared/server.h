@@ -51,10 +51,24 @@ void ctl_server_forget_interrupt(struct ctl_server *server);
  * default"). Errors include the API server's message: -ERROR_NOT_FOUND if the object does not exist,
  * -ERROR_UNSUPPORTED if the resource is not served. */
 int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON **ret, struct error **err);
-/* The same for a Node, which many users may not read. */
+/* The same for an object, which messages call "KIND NAME in namespace NAMESPACE". */
+int ctl_get_object(struct ctl_server *server, struct kube_ref ref, cJSON **ret, struct error **err);
+/* The object, or NULL if it does not exist or cannot be read. The caller frees it. */
+cJSON *ctl_find(struct ctl_server *server, enum kube_resource resource, const char *namespace,
+                const char *name);
+/* 0 if the object exists, or else the code of ctl_get(). */
+int ctl_check_exists(struct ctl_server *server, enum kube_resource resource, const char *namespace,
+                     const char *name);
+/* Gets a Node, which many users may not read. */
 int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret);
 /* Lists a collection page by page and returns all items as one array. The caller frees it. */
 int ctl_list(struct ctl_server *server, enum kube_resource resource, const char *namespace,
              const char *selector, const char *what, cJSON **ret, struct error **err);
+/* Lists the ControllerRevisions of the server's namespace. */
+int ctl_list_revisions(struct ctl_server *server, cJSON **ret, struct error **err);
+/* Lists the manifest backups of a namespace, or with NULL of all. */
+int ctl_list_backups(struct ctl_server *server, const char *namespace, cJSON **ret, struct error **err);
+/* Whether a resize has left a manifest backup of this StatefulSet. False if the list fails. */
+bool ctl_has_resize_backup(struct ctl_server *server, const char *namespace, const char *name);
 /* Gets a NeoSet. If it does not exist, the error lists the NeoSets that do. */
 int ctl_get_set(struct ctl_server *server, const char *name, cJSON **ret, struct error **err);

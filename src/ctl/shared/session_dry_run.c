@@ -3,6 +3,7 @@
  * A session's requests that change nothing, and so are not journaled: server-side dry runs and reviews. */
 #include "ctl/shared/session.h"
 
+#include "ctl/shared/errors.h"
 #include "kube/response.h"
 
 struct call {
@@ -51,10 +52,8 @@ int ctl_session_dry_run(struct ctl_session *session, const struct unjournaled_re
 {
     struct dry_run dry_run = {0};
     ctl_session_ask(session, request, dry_run_answered, &dry_run);
-    if (dry_run.result < 0 && err)
-        *err = STEAL(dry_run.err);
-    else if (dry_run.result == 0)
+    CLEANUP_ERROR struct error *own = dry_run.err;
+    if (dry_run.result == 0)
         *ret = dry_run.object;
-    error_free(dry_run.err);
-    return dry_run.result;
+    return ctl_pass_error(dry_run.result, &own, err);
 }

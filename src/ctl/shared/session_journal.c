@@ -4,6 +4,7 @@
 #include "ctl/shared/session_internal.h"
 
 #include "base/time_text.h"
+#include "ctl/shared/errors.h"
 #include "ctl/shared/own_journal.h"
 #include "journal/history.h"
 #include "version.h"
@@ -84,9 +85,7 @@ static int open_first_unlocked(struct ctl_session *session, int number, bool is_
             if (has_another && !session->journals.is_locked[number])
                 continue;
         }
-        if (r < 0 && err)
-            *err = STEAL(own);
-        return r;
+        return ctl_pass_error(r, &own, err);
     }
 }
 
@@ -97,11 +96,8 @@ int ctl_session_choose_journal(struct ctl_session *session, int number, struct e
     int r = ctl_journals_read(session->server, journals, &own);
     /* If the first journal cannot be read, it is opened anyway. A writer can repair some journals that a
      * reader cannot use, and explains the others better. */
-    if (r < 0 && journals->unreadable != 1) {
-        if (err)
-            *err = STEAL(own);
-        return r;
-    }
+    if (r < 0 && journals->unreadable != 1)
+        return ctl_pass_error(r, &own, err);
     bool is_edit = number == CHOOSE_FOR_EDIT;
     bool avoids_locks = is_edit || number == CHOOSE_UNLOCKED;
     if (number <= CHOOSE_FOR_COMMAND)
@@ -112,11 +108,10 @@ int ctl_session_choose_journal(struct ctl_session *session, int number, struct e
     if (r < 0 || session->journal_number == 1)
         return r;
     CLEANUP_FREE char *path = ctl_journal_path(session->journal_number);
-    CLEANUP_FREE char *warning = xasprintf(
-        "journaling in %s, because %s", path,
-        journals->is_locked[number] ? "another neosetctl command is running"
-                                    : "of an unfinished operation; see `neosetctl continue -A --dry-run`");
-    warnings_print(&session->server->warnings, warning);
+    warnings_printf(&session->server->warnings, "journaling in %s, because %s", path,
+                    journals->is_locked[number]
+                        ? "another neosetctl command is running"
+                        : "of an unfinished operation; see `neosetctl continue -A --dry-run`");
     return 0;
 }
 

@@ -24,9 +24,7 @@ static int compare_numbers(const void *a, const void *b)
 {
     const struct cached_revision *const *left = a;
     const struct cached_revision *const *right = b;
-    if ((*left)->number != (*right)->number)
-        return (*left)->number < (*right)->number ? -1 : 1;
-    return strcmp((*left)->name, (*right)->name);
+    return COMPARE((*left)->number, (*right)->number) ?: strcmp((*left)->name, (*right)->name);
 }
 
 static void choice_make(const cJSON *set, const cJSON *revisions, struct choice *ret)
@@ -49,12 +47,13 @@ static void choice_make(const cJSON *set, const cJSON *revisions, struct choice 
 
 static void choice_done(struct choice *choice)
 {
-    for (size_t i = 0; i < choice->count; i++)
-        cached_revision_free(choice->revisions[i]);
+    EACH (revision, choice->revisions, choice->count)
+        cached_revision_free(*revision);
     free(choice->revisions);
     cached_set_free(choice->set);
     intern_free(choice->pool);
 }
+#define CLEANUP_CHOICE __attribute__((cleanup(choice_done)))
 
 static bool differs_from_template(const struct choice *choice, const struct cached_revision *revision)
 {
@@ -75,9 +74,9 @@ static char *numbers_of(const struct choice *choice)
 static int find_number(const struct choice *choice, int64_t number, const struct cached_revision **ret,
                        struct error **err)
 {
-    for (size_t i = 0; i < choice->count; i++)
-        if (choice->revisions[i]->number == number)
-            *ret = choice->revisions[i];
+    EACH (revision, choice->revisions, choice->count)
+        if ((*revision)->number == number)
+            *ret = *revision;
     if (*ret && (*ret)->template_text)
         return 0;
     const struct cached_set *set = choice->set;
@@ -154,13 +153,13 @@ static int refuse_other_rollout(const struct choice *choice, const struct cached
     const struct cached_set *set = choice->set;
     const struct cached_revision *current = find_current(choice, phase);
     CLEANUP_FREE char *number = current ? xasprintf("%" PRId64, current->number) : xstrdup("NUMBER");
-    return error_set(
-        err, ERROR_REFUSED,
-        "NeoSet %s is rolling out revision %" PRId64 " (%s), which has run before, so this may already be a "
-        "rollback; nothing was written. To return to the revision before this rollout: neosetctl undo %s -n "
-        "%s "
-        "--to-revision %s (`neosetctl history %s -n %s` shows all)",
-        set->name, to->number, to->name, set->name, set->namespace, number, set->name, set->namespace);
+    return error_set(err, ERROR_REFUSED,
+                     "NeoSet %s is rolling out revision %" PRId64
+                     " (%s), which has run before, so this may already be a rollback; nothing was written. "
+                     "To return to the revision before this rollout: neosetctl undo %s -n %s --to-revision "
+                     "%s (`neosetctl history %s -n %s` shows all)",
+                     set->name, to->number, to->name, set->name, set->namespace, number, set->name,
+                     set->namespace);
 }
 
 /* No other revision is known to have completed. The list in status may be incomplete: it starts when a
@@ -255,10 +254,9 @@ static void describe(const struct choice *choice, const struct cached_revision *
     ret->is_there = str_equal(to->template_digest, set->template_digest);
     ret->is_paused = set->spec.pause;
     ret->is_unproven = choice->completed && !cached_set_was_available_on(set, to->name);
-    for (size_t i = 0; i < choice->count; i++)
-        if (choice->revisions[i]->template_text &&
-            str_equal(choice->revisions[i]->template_digest, set->template_digest))
-            ret->from_number = choice->revisions[i]->number;
+    EACH (revision, choice->revisions, choice->count)
+        if ((*revision)->template_text && str_equal((*revision)->template_digest, set->template_digest))
+            ret->from_number = (*revision)->number;
     undo_advice_make(set, to->template_text, &ret->advice);
     struct template_diff diff;
     template_diff_make(set->template_text, to->template_text, &diff);
@@ -277,21 +275,17 @@ int ctl_undo_choose(const cJSON *set, const cJSON *revisions, int64_t number, st
                     struct error **err)
 {
     *ret = (struct ctl_undo){.choice = "as requested"};
-    struct choice choice;
+    CLEANUP_CHOICE struct choice choice;
     choice_make(set, revisions, &choice);
     const struct cached_revision *to = NULL;
-    int r;
     if (!choice.set || !choice.set->template_text)
-        r = error_set(err, ERROR_INVALID, "the NeoSet has no valid pod template");
-    else if (choice.set->deleting)
-        r = error_set(err, ERROR_REFUSED, "NeoSet %s is being deleted", choice.set->name);
-    else if (number > 0)
-        r = find_number(&choice, number, &to, err);
-    else
-        r = find_earlier(&choice, json_str(set, "status", "phase"), &to, &ret->choice, err);
+        return error_set(err, ERROR_INVALID, "the NeoSet has no valid pod template");
+    if (choice.set->deleting)
+        return error_set(err, ERROR_REFUSED, "NeoSet %s is being deleted", choice.set->name);
+    int r = number > 0 ? find_number(&choice, number, &to, err)
+                       : find_earlier(&choice, json_str(set, "status", "phase"), &to, &ret->choice, err);
     if (r == 0)
         describe(&choice, to, ret);
-    choice_done(&choice);
     return r;
 }
 
@@ -320,31 +314,26 @@ static const char *revision_of_template(const struct choice *choice)
  * since would look like a return to a completed revision. */
 bool ctl_is_rolled_back(const cJSON *earlier, const cJSON *set, const cJSON *revisions)
 {
-    struct choice before, now;
+    CLEANUP_CHOICE struct choice before, now;
     choice_make(earlier, revisions, &before);
     choice_make(set, revisions, &now);
     const struct revision_history history = {before.set, (const struct cached_revision *const *)now.revisions,
                                              now.count};
     const char *to = before.set && now.set ? revision_of_template(&now) : NULL;
-    bool is_rolled_back = to && rollback_is(&history, revision_of_template(&before), to);
-    choice_done(&before);
-    choice_done(&now);
-    return is_rolled_back;
+    return to && rollback_is(&history, revision_of_template(&before), to);
 }
 
 char *ctl_mark_of_template(const cJSON *set, const cJSON *revisions)
 {
-    struct choice choice;
+    CLEANUP_CHOICE struct choice choice;
     choice_make(set, revisions, &choice);
     const char *name = choice.set && choice.count > 0 ? revision_of_template(&choice) : NULL;
+    if (!name)
+        return NULL;
     /* If the template reuses an older revision, the controller has yet to give that the next number, so the
      * mark takes that number in advance. */
-    bool is_newest = name && str_equal(name, choice.revisions[choice.count - 1]->name);
-    char *mark =
-        name ? xasprintf("%s/%" PRId64, name, MIN(highest_number(&choice), INT64_MAX - 1) + !is_newest)
-             : NULL;
-    choice_done(&choice);
-    return mark;
+    bool is_newest = str_equal(name, choice.revisions[choice.count - 1]->name);
+    return xasprintf("%s/%" PRId64, name, MIN(highest_number(&choice), INT64_MAX - 1) + !is_newest);
 }
 
 static bool has_template(const cJSON *set, const char *digest)
@@ -379,10 +368,9 @@ static cJSON *merge_patch(const cJSON *from, const cJSON *to)
                       cJSON_IsObject(old) && cJSON_IsObject(member) ? merge_patch(old, member)
                                                                     : json_copy(member));
     }
-    JSON_EACH (member, from) {
+    JSON_EACH (member, from)
         if (!json_get(to, member->string))
             json_set_item(patch, member->string, cJSON_CreateNull());
-    }
     return patch;
 }
 

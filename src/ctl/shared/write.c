@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/shared/write.h"
+#include "base/json_make.h"
 #include "base/time_text.h"
+#include "cli/hint.h"
+#include "ctl/shared/errors.h"
 #include "ctl/shared/managers.h"
 #include "ctl/shared/session.h"
 #include "ctl/shared/undo_rules.h"
@@ -24,12 +27,7 @@ static int get(struct ctl_server *server, const struct kube_ref *ref, cJSON **re
 {
     if (ref->resource == KUBE_NEOSET && str_equal(ref->namespace, server->namespace))
         return ctl_get_set(server, ref->name, ret, err);
-    CLEANUP_FREE char *path = kube_path(ref->resource, ref->namespace, ref->name, NULL);
-    const char *kind = kube_resource_info(ref->resource)->kind;
-    CLEANUP_FREE char *what = ref->namespace
-                                  ? xasprintf("%s %s in namespace %s", kind, ref->name, ref->namespace)
-                                  : xasprintf("%s %s", kind, ref->name);
-    return ctl_get(server, path, what, ret, err);
+    return ctl_get_object(server, *ref, ret, err);
 }
 
 /* Records the generation that this write will create. The controller's operation for that generation is in
@@ -119,11 +117,7 @@ static bool has_wanted_managers(void *tool, const cJSON *object)
 
 static int fill_managers(void *tool, const cJSON *object, struct step_request *request, struct error **)
 {
-    cJSON *entries = managers_wanted(tool, object);
-    request->body = json_new_object();
-    cJSON *metadata = json_add_object(request->body, "metadata");
-    if (entries)
-        json_add_item(metadata, "managedFields", entries);
+    request->body = json_make("{metadata: {managedFields: %p}}", managers_wanted(tool, object));
     request->fingerprint = xstrdup("managers");
     request->reason = xasprintf("%s: return fields to their field manager", request->name);
     return 0;
@@ -172,9 +166,7 @@ int ctl_write(struct ctl_server *server, const char *name, const struct ctl_chan
     bool is_open =
         session.gateway && gateway_is_open(session.gateway, target.ref.resource, target.ref.namespace, name);
     ctl_session_close(&session, change->kind, is_open ? NULL : outcome, r == 0 ? NULL : error_text(own));
-    if (r < 0 && err)
-        *err = STEAL(own);
-    return r;
+    return ctl_pass_error(r, &own, err);
 }
 
 /* --- the changes ---------------------------------------------------------------------------------------- */
@@ -193,9 +185,7 @@ static int fill_pause(void *context, const cJSON *object, struct step_request *r
     const char *wanted = *is_paused ? "true" : "false";
     struct set_view set;
     set_view_make(object, &set);
-    request->body = json_new_object();
-    cJSON *strategy = json_add_object(json_add_object(request->body, "spec"), "updateStrategy");
-    json_add_bool(strategy, "pause", *is_paused);
+    request->body = json_make("{spec: {updateStrategy: {pause: %p}}}", cJSON_CreateBool(*is_paused));
     request->fingerprint = xasprintf("pause=%s", wanted);
     request->reason = xasprintf("%s: %s", set.name, *is_paused ? "pause" : "resume");
     request->come_from = xasprintf("pause: %s", set.is_paused ? "true" : "false");
@@ -240,4 +230,12 @@ int ctl_write_undo(struct ctl_server *server, const char *name, const struct ctl
     struct ctl_change change = {
         .kind = "undo", .is_done = is_undone, .fill = fill_undo, .context = (void *)undo};
     return ctl_write(server, name, &change, ret, err);
+}
+
+void ctl_add_hint_after_write(struct buf *text, const char *name, const char *namespace, bool is_paused)
+{
+    if (is_paused)
+        hint_add_line(text, "the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace);
+    else
+        hint_add_line(text, "to watch: neosetctl status %s -n %s -w", name, namespace);
 }

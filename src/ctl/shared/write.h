@@ -46,3 +46,5 @@ struct ctl_undo;
  * changed since that choice. */
 int ctl_write_undo(struct ctl_server *server, const char *name, const struct ctl_undo *undo,
                    enum ctl_written *ret, struct error **err);
+/* Adds the command to run after a write that starts a rollout: `status -w`, or `resume`. */
+void ctl_add_hint_after_write(struct buf *text, const char *name, const char *namespace, bool is_paused);

@@ -11,9 +11,8 @@ static bool may_read_as_another_type(const char *text)
 {
     static const char *const words[] = {"true", "false", "yes", "no",  "on", "off",
                                         "null", "y",     "n",   "nan", "inf"};
-    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-        if (strcasecmp(text, words[i]) == 0)
-            return true;
+    if (ANY(word, words, ARRAY_SIZE(words), strcasecmp(text, *word) == 0))
+        return true;
     return !isalpha((unsigned char)*text) && *text != '/';
 }
 

@@ -5,6 +5,7 @@
 #include "ctl/shared/pod_log.h"
 #include "kube/container_status.h"
 #include "kube/object.h"
+#include "kube/spec_lists.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/cache/object_read.h"
 #include "volume/decide/decide.h"
@@ -86,16 +87,6 @@ static bool has_exited_without_space(struct search *search, const cJSON *pod, co
 
 /* --- what to say --- */
 
-/* NULL if it cannot be read. */
-static cJSON *get(struct ctl_server *server, enum kube_resource resource, const char *name)
-{
-    const char *namespace = kube_resource_info(resource)->namespaced ? server->namespace : NULL;
-    CLEANUP_FREE char *path = kube_path(resource, namespace, name, NULL);
-    cJSON *object = NULL;
-    (void)ctl_get(server, path, name, &object, NULL);
-    return object;
-}
-
 /* Why the PVC cannot be expanded, or NULL if nothing shows that. */
 static char *expansion_obstacle(struct ctl_server *server, const cJSON *claim)
 {
@@ -105,7 +96,7 @@ static char *expansion_obstacle(struct ctl_server *server, const cJSON *claim)
     char *warning = provisioner_warning(claim);
     if (warning)
         return warning;
-    CLEANUP_JSON cJSON *class = get(server, KUBE_CLASS, class_name);
+    CLEANUP_JSON cJSON *class = ctl_find(server, KUBE_CLASS, NULL, class_name);
     if (!class || cJSON_IsTrue(json_get(class, "allowVolumeExpansion")))
         return NULL;
     return xasprintf("StorageClass %s cannot expand its PVCs. If its driver supports expansion, set "
@@ -135,7 +126,7 @@ static char *expand_command(const struct search *search, const cJSON *claim)
 /* Adds " data-db-0 (1Gi)" to text. Returns the command that expands that PVC, or NULL if it is expanding. */
 static char *describe_claim(struct search *search, const char *name, struct buf *text)
 {
-    CLEANUP_JSON cJSON *claim = get(search->server, KUBE_CLAIM, name);
+    CLEANUP_JSON cJSON *claim = ctl_find(search->server, KUBE_CLAIM, search->server->namespace, name);
     buf_addf(text, " %s", name);
     if (!claim)
         return xasprintf("neosetctl resize expand pvc/%s -n %s --size SIZE", name, search->server->namespace);
@@ -172,17 +163,14 @@ static void report_container(struct search *search, const cJSON *pod, const char
 
 static void search_pod(struct search *search, const cJSON *pod)
 {
-    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     int64_t now_us = kube_client_server_us(search->server->client);
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        JSON_EACH (status, json_get(pod, "status", lists[i])) {
-            const char *container = json_str(status, "name");
-            if (!container || !full_disk_keeps_exiting(status, now_us))
-                continue;
-            CLEANUP_JSON cJSON *claims = full_disk_claims_of(pod, container);
-            if (claims->child && has_exited_without_space(search, pod, status))
-                report_container(search, pod, container, claims);
-        }
+    EACH_CONTAINER_STATUS (status, pod) {
+        const char *container = json_str(status, "name");
+        if (!container || !full_disk_keeps_exiting(status, now_us))
+            continue;
+        CLEANUP_JSON cJSON *claims = full_disk_claims_of(pod, container);
+        if (claims->child && has_exited_without_space(search, pod, status))
+            report_container(search, pod, container, claims);
     }
 }
 

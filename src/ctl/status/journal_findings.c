@@ -110,8 +110,8 @@ static void tell_doubt(struct journal_search *search, const struct journal_step_
                  step->attempts, step->attempts == 1 ? "" : "s", reason);
     if (!search->findings->doubt)
         search->findings->doubt =
-            xasprintf("the outcome of a write (%s, %s/%s) has been unknown for %s; other "
-                      "writes to that object wait until it is resolved",
+            xasprintf("the outcome of a write (%s, %s/%s) has been unknown for %s; other writes to that "
+                      "object wait until it is resolved",
                       phrase_step(step->intent.action), step->intent.object, step->intent.name, age);
     free(search->doubt_reason);
 }
@@ -119,10 +119,7 @@ static void tell_doubt(struct journal_search *search, const struct journal_step_
 static bool note_step(void *context, const struct journal_step_record *step)
 {
     struct journal_search *search = context;
-    bool is_ours = false;
-    for (size_t i = 0; i < search->count && !is_ours; i++)
-        is_ours = step->intent.operation == search->operations[i];
-    if (!is_ours)
+    if (!ANY(operation, search->operations, search->count, *operation == step->intent.operation))
         return true;
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - step->intent.at_us, 0), age);
@@ -247,15 +244,14 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
         return;
     if (holder == HOLDER_LOST)
         findings_add(search->findings, "controller",
-                     "%s runs on %s (pid %" PRId64
-                     ", since %s) and does not renew its Lease: it cannot reach the API "
-                     "server, or cannot write its journal",
+                     "%s runs on %s (pid %" PRId64 ", since %s) and does not renew its Lease: it cannot "
+                                                   "reach the API server, or cannot write its journal",
                      host, path, run->pid, since);
     else if (holder == HOLDER_WAITS)
         findings_add(search->findings, "controller",
                      "%s runs on %s (pid %" PRId64
-                     ", since %s) and is idle until it acquires its Lease: it cannot "
-                     "reach the API server, or lacks permission to write the Lease",
+                     ", since %s) and is idle until it acquires its Lease: it cannot reach the API server, "
+                     "or lacks permission to write the Lease",
                      host, path, run->pid, since);
     else
         findings_add(search->findings, "controller",
@@ -267,8 +263,7 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
 
 static bool judge_run(void *context, const struct journal_run_record *run)
 {
-    struct journal_search *search = context;
-    tell_holder(search, run, judge_holder(search, run));
+    tell_holder(context, run, judge_holder(context, run));
     return false;
 }
 
@@ -306,14 +301,14 @@ static void tell_dead(const struct audit *audit, const struct journal_meta *meta
 int ctl_find_in_journal(struct audit *audit, const struct kube_ref *object, struct findings *findings,
                         struct error **err)
 {
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < audit->count; i++) {
-        const struct journal_meta *meta = audit->journals[i].meta;
-        if (!meta->lives)
-            tell_dead(audit, meta, findings);
+    EACH_MUTABLE (journal, audit->journals, audit->count) {
+        if (!journal->meta->lives)
+            tell_dead(audit, journal->meta, findings);
         struct journal_search search = {
-            .audit = audit, .journal = &audit->journals[i], .object = object, .findings = findings};
-        r = search_journal(&search, err);
+            .audit = audit, .journal = journal, .object = object, .findings = findings};
+        int r = search_journal(&search, err);
+        if (r != 0)
+            return r;
     }
-    return r;
+    return 0;
 }

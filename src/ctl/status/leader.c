@@ -83,7 +83,9 @@ static char *find_conflict(const cJSON *leases, const char *scope, int64_t now_u
     return NULL;
 }
 
-void ctl_leader_make(const cJSON *leases, const char *scope, int64_t now_us, struct ctl_leader *ret)
+/* leases is an array, scope is our namespace, and now_us is the wall clock. renewTime comes from the
+ * controller's clock, so the controller counts as away only after LEASE_LENGTHS lease durations. */
+static void leader_make(const cJSON *leases, const char *scope, int64_t now_us, struct ctl_leader *ret)
 {
     *ret = (struct ctl_leader){.conflict = find_conflict(leases, scope, now_us)};
     const cJSON *lease = newest(leases, scope, now_us);
@@ -116,7 +118,9 @@ void ctl_leader_make(const cJSON *leases, const char *scope, int64_t now_us, str
         namespace);
 }
 
-void ctl_leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *leader)
+/* pod is the Lease holder's. Marks the controller as away if the pod has not been Ready for longer than a
+ * startup takes. */
+static void leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *leader)
 {
     const cJSON *ready = kube_object_condition(pod, "Ready");
     const char *since = json_str(ready, "lastTransitionTime");
@@ -155,16 +159,15 @@ static void read_pod(struct ctl_server *server, struct ctl_leader *leader)
 {
     if (!leader->pod)
         return;
-    CLEANUP_JSON cJSON *pod = NULL;
-    CLEANUP_FREE char *path = kube_path(KUBE_POD, leader->namespace, leader->pod, NULL);
-    if (ctl_get(server, path, "the controller's pod", &pod, NULL) == 0)
-        ctl_leader_take_pod(pod, kube_client_server_us(server->client), leader);
+    CLEANUP_JSON cJSON *pod = ctl_find(server, KUBE_POD, leader->namespace, leader->pod);
+    if (pod)
+        leader_take_pod(pod, kube_client_server_us(server->client), leader);
 }
 
 void ctl_leader_read(struct ctl_server *server, struct ctl_leader *ret)
 {
     CLEANUP_JSON cJSON *list = read_leases(server);
-    ctl_leader_make(json_get(list, "items"), server->namespace, kube_client_server_us(server->client), ret);
+    leader_make(json_get(list, "items"), server->namespace, kube_client_server_us(server->client), ret);
     read_pod(server, ret);
 }
 
@@ -180,7 +183,7 @@ char *ctl_leader_warning(struct ctl_server *server, const cJSON *sets)
             continue;
         previous = namespace;
         struct ctl_leader leader;
-        ctl_leader_make(json_get(list, "items"), namespace, kube_client_server_us(server->client), &leader);
+        leader_make(json_get(list, "items"), namespace, kube_client_server_us(server->client), &leader);
         char *pod = leader.pod ? xasprintf("%s/%s", leader.namespace, leader.pod) : NULL;
         if (!str_equal(pod, checked_pod))
             read_pod(server, &leader);

@@ -22,12 +22,6 @@ struct ctl_leader {
     char *pod;       /* the holder's pod or host name; NULL if the Lease is not being renewed */
 };
 
-/* leases is an array, scope is our namespace, and now_us is the wall clock. renewTime comes from the
- * controller's clock, so the controller counts as away only after LEASE_LENGTHS lease durations. */
-void ctl_leader_make(const cJSON *leases, const char *scope, int64_t now_us, struct ctl_leader *ret);
-/* pod is the Lease holder's. Marks the controller as away if the pod has not been Ready for longer than a
- * startup takes. */
-void ctl_leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *leader);
 /* Never fails: whatever cannot be read stays unknown. */
 void ctl_leader_read(struct ctl_server *server, struct ctl_leader *ret);
 /* A warning if the controller for any NeoSet in the array `sets` is away, else NULL. The caller frees it. */

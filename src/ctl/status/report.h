@@ -72,6 +72,7 @@ struct findings {
 void findings_add(struct findings *findings, const char *source, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void findings_done(struct findings *findings);
+#define CLEANUP_FINDINGS __attribute__((cleanup(findings_done)))
 /* Adds a full disk to *cause and the findings, if there is one. Its remedy replaces *next. disk may be NULL.
  */
 void ctl_take_full_disk(const struct full_disk *disk, struct findings *findings, char **cause, char **next);

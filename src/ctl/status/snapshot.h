@@ -34,10 +34,6 @@ void ctl_picture_read_hook_output(struct ctl_server *server, struct ctl_picture 
 void ctl_picture_read_full_disk(struct ctl_server *server, struct ctl_picture *picture);
 /* Sets set.prefetch_pods during a rollout. */
 void ctl_picture_read_prefetch_pods(struct ctl_server *server, struct ctl_picture *picture);
-/* The first difference between the current and update revisions that recreates pods, such as
- * "spec.containers[mysql].env changes". revisions is an array. NULL if there is none or it is unknown. The
- * caller frees the result. */
-char *ctl_picture_recreates(const struct set_view *set, const cJSON *revisions);
 void ctl_picture_done(struct ctl_picture *picture);
 
 /* {UID: "CrashLoopBackOff"} for those of the NeoSets that have a failing pod. It lists the pods of the first

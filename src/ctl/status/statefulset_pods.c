@@ -5,22 +5,18 @@
 #include "kube/kubelet_reason.h"
 #include "kube/object.h"
 #include "kube/pod.h"
+#include "kube/spec_lists.h"
 
 #define JUST_STARTED_US (120 * US_PER_S)
 enum { PODS_NAMED_MAX = 8 };
 
-static const char *const status_lists[] = {"initContainerStatuses", "containerStatuses"};
-
 /* The status of the first container that is down with an error, or NULL. */
 static const cJSON *failing_container(const cJSON *pod)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(status_lists); i++) {
-        const cJSON *statuses = json_get(pod, "status", status_lists[i]);
-        JSON_EACH (status, statuses)
-            if (kubelet_reason_is_error(kube_container_waiting_reason(status)) ||
-                kube_container_has_failed(status))
-                return status;
-    }
+    EACH_CONTAINER_STATUS (status, pod)
+        if (kubelet_reason_is_error(kube_container_waiting_reason(status)) ||
+            kube_container_has_failed(status))
+            return status;
     return NULL;
 }
 
@@ -74,15 +70,12 @@ static bool has_bad_revision(const cJSON *set, const cJSON *pod, int64_t index)
 /* The status of a container or sidecar that has just restarted, or NULL. */
 static const cJSON *restarted_container(const cJSON *pod, int64_t now_us)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(status_lists); i++) {
-        const cJSON *statuses = json_get(pod, "status", status_lists[i]);
-        JSON_EACH (status, statuses) {
-            const char *started = json_str(kube_container_running(status), "startedAt") ?: "";
-            int64_t started_us = 0;
-            if (json_int64_or(status, "restartCount", 0) > 0 &&
-                time_parse_rfc3339(started, &started_us, NULL) == 0 && now_us - started_us <= JUST_STARTED_US)
-                return status;
-        }
+    EACH_CONTAINER_STATUS (status, pod) {
+        const char *started = json_str(kube_container_running(status), "startedAt") ?: "";
+        int64_t started_us = 0;
+        if (json_int64_or(status, "restartCount", 0) > 0 &&
+            time_parse_rfc3339(started, &started_us, NULL) == 0 && now_us - started_us <= JUST_STARTED_US)
+            return status;
     }
     return NULL;
 }

@@ -592,23 +592,22 @@ static void status_text(struct out *out, const struct sheet_look *look, const st
 int ctl_report_status(struct out *out, const struct sheet_look *look, const struct set_view *set,
                       const struct pod_views *pods, int64_t now_us, struct audit *journal, struct error **err)
 {
-    CLEANUP_FREE struct findings *findings = xcalloc(1, sizeof *findings);
-    findings->only_problems = look->format == SHEET_SHORT;
-    int r = journal ? ctl_find_controller(journal, set, findings, err) : 0;
+    CLEANUP_FINDINGS struct findings findings = {0};
+    findings.only_problems = look->format == SHEET_SHORT;
+    int r = journal ? ctl_find_controller(journal, set, &findings, err) : 0;
     if (r == 0 && journal)
-        r = ctl_find_in_journal(journal, &(struct kube_ref){KUBE_NEOSET, set->namespace, set->name}, findings,
-                                err);
-    CLEANUP_FREE char *next = set_view_next(set, pods, &findings->journals);
+        r = ctl_find_in_journal(journal, &(struct kube_ref){KUBE_NEOSET, set->namespace, set->name},
+                                &findings, err);
+    CLEANUP_FREE char *next = set_view_next(set, pods, &findings.journals);
     if (r < 0)
-        ;
-    else if (look->format == SHEET_JSON || look->format == SHEET_YAML)
+        return r;
+    if (look->format == SHEET_JSON || look->format == SHEET_YAML)
         status_document(out, look, set, pods, next);
     else if (!sheet_is_table(look))
         add_pods(out, look, set, pods);
     else
-        status_text(out, look, set, pods, now_us, findings, next);
-    findings_done(findings);
-    return r;
+        status_text(out, look, set, pods, now_us, &findings, next);
+    return 0;
 }
 
 static void add_postponed(struct buf *text, const struct pod_views *pods)

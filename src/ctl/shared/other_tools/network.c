@@ -45,11 +45,7 @@ static bool allows_port(const cJSON *allowed, const struct traffic *traffic)
 static bool list_allows(const cJSON *list, bool (*allows)(const cJSON *item, const struct traffic *traffic),
                         const struct traffic *traffic)
 {
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, list)
-        if (allows(item, traffic))
-            return true;
-    return cJSON_GetArraySize(list) == 0;
+    return cJSON_GetArraySize(list) == 0 || JSON_ANY(item, list, allows(item, traffic));
 }
 
 static bool applies(const cJSON *spec, const struct traffic *traffic)

@@ -53,9 +53,9 @@ static void add_manifests(const struct other_tools *tools, const struct kube_res
                           const char *namespace, cJSON *items)
 {
     struct json_nodes found = json_index_find(&tools->index, "manifests/%s/%s", kind->kind, namespace);
-    for (size_t i = 0; i < found.count; i++)
-        if (is_of_kind(found.items[i], kind))
-            json_append_item(items, json_copy(found.items[i]));
+    EACH (manifest, found.items, found.count)
+        if (is_of_kind(*manifest, kind))
+            json_append_item(items, json_copy(*manifest));
 }
 
 static cJSON *collect(const struct other_tools *tools, const struct kube_resource_info *kind,
@@ -87,8 +87,8 @@ bool other_tools_selects(const cJSON *selector, const cJSON *labels)
 
 bool other_tools_rule_lists(const cJSON *rule, const char *resource)
 {
-    return JSON_ANY(item, json_get(rule, "resources"),
-                    cJSON_IsString(item) && str_starts_with(item->valuestring, resource));
+    return JSON_ANY(listed, json_get(rule, "resources"),
+                    cJSON_IsString(listed) && str_starts_with(listed->valuestring, resource));
 }
 
 /* The terms are the names of the StatefulSets that it gives access to, or "" for all. */
@@ -143,7 +143,7 @@ const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_re
     if (known.count == 0) {
         json_append_item(json_get(tools->cache, "lists"), items);
         json_index_add(&tools->index, items, "list/%s", place);
-        JSON_EACH_MUTABLE (object, items)
+        JSON_EACH (object, items)
             (str_equal(kind->kind, "Role") ? index_role : index_by_term)(&tools->index, place, object);
     }
     return cJSON_IsArray(items) ? items : NULL;
@@ -156,8 +156,8 @@ struct candidates {
 
 static void add_candidates(struct candidates *all, struct json_nodes found)
 {
-    for (size_t i = 0; i < found.count; i++)
-        APPEND(all->items, all->count, found.items[i]);
+    EACH (object, found.items, found.count)
+        APPEND(all->items, all->count, *object);
 }
 
 const cJSON **other_tools_candidates(struct other_tools *tools, const struct kube_resource_info *kind,
@@ -192,8 +192,7 @@ const cJSON *other_tools_config_map(struct other_tools *tools, const char *names
 {
     CLEANUP_FREE char *path = kube_path(KUBE_CONFIGMAP, namespace, name, NULL);
     if (tools->server && !json_get(tools->cache, path)) {
-        cJSON *object = NULL;
-        (void)ctl_get(tools->server, path, name, &object, NULL);
+        cJSON *object = ctl_find(tools->server, KUBE_CONFIGMAP, namespace, name);
         json_add_item(tools->cache, path, object ? object : cJSON_CreateNull());
     }
     const cJSON *object = json_get(tools->cache, path);

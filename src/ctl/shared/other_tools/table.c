@@ -97,8 +97,8 @@ static bool has_known_prefix(const char *key)
         "checkov.io",
     };
     CLEANUP_FREE char *prefix = xasprintf(".%.*s", (int)strcspn(key, "/"), key);
-    for (size_t i = 0; i < ARRAY_SIZE(domains); i++) {
-        CLEANUP_FREE char *suffix = xasprintf(".%s", domains[i]);
+    EACH (domain, domains, ARRAY_SIZE(domains)) {
+        CLEANUP_FREE char *suffix = xasprintf(".%s", *domain);
         if (str_ends_with(prefix, suffix))
             return true;
     }
@@ -391,9 +391,9 @@ void other_tools_warn(struct other_tools *tools, const cJSON *set)
     PRE(kube_object_name(set));
     if (!tools->cache)
         tools->cache = json_new_object();
-    EACH (item, table, ARRAY_SIZE(table)) {
-        CLEANUP_FREE char *problem = item->check(tools, set);
-        CLEANUP_FREE char *line = problem ? xasprintf("%s. %s", problem, item->remedy) : NULL;
+    EACH (tool, table, ARRAY_SIZE(table)) {
+        CLEANUP_FREE char *problem = tool->check(tools, set);
+        CLEANUP_FREE char *line = problem ? xasprintf("%s. %s", problem, tool->remedy) : NULL;
         if (line)
             warnings_print(&tools->warnings, line);
     }
@@ -416,11 +416,11 @@ void other_tools_warn_of_gitops(struct ctl_server *server, const cJSON *set)
             if (!str_starts_with(json_str(entry, "manager"), gitop->manager) ||
                 !json_get(entry, "fieldsV1", "f:spec", "f:template", "f:spec"))
                 continue;
-            CLEANUP_FREE char *line = xasprintf(
+            warnings_printf(
+                &server->warnings,
                 "%s manages the pod template of NeoSet %s, and reverts this change %s. Make the same "
                 "change in Git",
                 gitop->tool, kube_object_name(set), gitop->when);
-            warnings_print(&server->warnings, line);
         }
     }
 }

@@ -10,9 +10,8 @@ static const char *next_zone(struct other_tools *tools, const cJSON *set, const 
 {
     static const enum kube_resource kinds[] = {KUBE_STATEFULSET, KUBE_NEOSET};
     const char *group = kube_object_label(set, ROLLOUT_GROUP_LABEL), *next = NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-        const cJSON *all =
-            other_tools_objects(tools, kube_resource_info(kinds[i]), kube_object_namespace(set));
+    EACH (kind, kinds, ARRAY_SIZE(kinds)) {
+        const cJSON *all = other_tools_objects(tools, kube_resource_info(*kind), kube_object_namespace(set));
         JSON_EACH (other, all) {
             const char *name = kube_object_name(other);
             if (name && str_equal(kube_object_label(other, ROLLOUT_GROUP_LABEL), group) &&
