@@ -60,11 +60,7 @@ int audit_serve(struct audit *audit, const char *port_text, struct error **err)
 bool audit_defaults_to_file(const struct options *options)
 {
     /* These check or follow one machine's journal, so a missing file must stay an error. */
-    static const char *const local_commands[] = {"verify", "backup", "serve", "tail", "in-doubt"};
-    for (size_t i = 0; i < ARRAY_SIZE(local_commands); i++)
-        if (str_equal(option_command_name(options), local_commands[i]))
-            return true;
-    return false;
+    return IS_ONE_OF(option_command_name(options), "verify", "backup", "serve", "tail", "in-doubt");
 }
 
 bool audit_has_cluster_flag(const struct options *options)
@@ -77,12 +73,14 @@ bool audit_has_cluster_flag(const struct options *options)
 
 int audit_check_cluster_flags(const struct options *options, struct error **err)
 {
-    for (size_t i = 0; !getenv(CALLER_VARIABLE) && i < ARRAY_SIZE(cluster_flags); i++)
-        if (option_is_given(options, cluster_flags[i].name))
+    if (getenv(CALLER_VARIABLE))
+        return 0;
+    EACH (flag, cluster_flags, ARRAY_SIZE(cluster_flags))
+        if (option_is_given(options, flag->name))
             return error_set(
                 err, ERROR_USAGE,
                 "neoset-history takes %s before the command: move it there, or run neoset-audit instead",
-                cluster_flags[i].history_flag);
+                flag->history_flag);
     return 0;
 }
 

@@ -408,8 +408,8 @@ const char *audit_options_time_without_zone(const struct options *options)
 
 void audit_objects_done(struct audit_objects *objects)
 {
-    for (size_t i = 0; i < objects->count; i++)
-        free(objects->texts[i]);
+    EACH (text, objects->texts, objects->count)
+        free(*text);
 }
 
 /* kubectl prints one name a line, so a value of --for can hold several. */

@@ -11,12 +11,12 @@ enum { WORDS_MAX = 24, LOG_BYTES_MAX = 16 << 20 };
 static int check_usage(const struct options *options, const struct audit_filter *filter, struct error **err)
 {
     static const char *const of_journals[] = {"from-cluster", "controller-namespace", "dir"};
-    for (size_t i = 0; i < ARRAY_SIZE(of_journals); i++)
-        if (option_is_given(options, of_journals[i]))
+    EACH (name, of_journals, ARRAY_SIZE(of_journals))
+        if (option_is_given(options, *name))
             return error_set(
                 err, ERROR_USAGE,
                 "--reconstruct reads no controller's journal: omit --%s, or add a copy with --journal",
-                of_journals[i]);
+                *name);
     bool is_postmortem = str_equal(option_command_name(options), "postmortem");
     if (is_postmortem && option_argument(options, 0))
         return error_set(err, ERROR_USAGE,

@@ -81,10 +81,12 @@ static bool require_step(void *scope, const struct journal_step_record *step)
 /* Every extract has the open steps. Their history tells which operation they continue. */
 static int require_open_steps(const struct audit *audit, struct extract_scope *scope)
 {
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < audit->count; i++)
-        r = journal_read_open_steps(audit->journals[i].reader, require_step, scope, NULL);
-    return r;
+    EACH (journal, audit->journals, audit->count) {
+        int r = journal_read_open_steps(journal->reader, require_step, scope, NULL);
+        if (r != 0)
+            return r;
+    }
+    return 0;
 }
 
 /* False for the runs, the list of SQL tables, and a postmortem that will only ask for its subject. */
@@ -120,9 +122,9 @@ static bool has_subject(const struct audit *audit, const struct audit_filter *fi
     const struct journal_entry_filter any = {
         .object = filter->object, .namespace = filter->namespace, .name = filter->name, .limit = 1};
     bool is_found = false;
-    for (size_t i = 0; !is_found && i < audit->count; i++)
-        if (!audit->journals[i].is_implicit)
-            (void)journal_read_entries(audit->journals[i].reader, &any, note_found, &is_found, NULL);
+    EACH (journal, audit->journals, audit->count)
+        if (!is_found && !journal->is_implicit)
+            (void)journal_read_entries(journal->reader, &any, note_found, &is_found, NULL);
     return is_found;
 }
 
@@ -134,8 +136,8 @@ char *audit_next_scope(struct audit *audit, const struct options *options, const
         return NULL;
     /* Before the first fetch, only the user's own --journal files are open. One that a controller wrote is a
      * backup. Comparing it with the cluster's journal needs the hash chain, which has gaps in an extract. */
-    for (size_t i = 0; !*fetched && i < audit->count; i++)
-        if (!audit->journals[i].is_neosetctl)
+    EACH (journal, audit->journals, audit->count)
+        if (!*fetched && !journal->is_neosetctl)
             return NULL;
     struct extract_scope scope = {0};
     if (*fetched &&

@@ -57,6 +57,6 @@ int journal_paths_read(const struct options *options, struct journal_paths *ret,
 
 void journal_paths_done(struct journal_paths *paths)
 {
-    for (size_t i = 0; i < paths->count; i++)
-        free(paths->items[i]);
+    EACH (path, paths->items, paths->count)
+        free(*path);
 }

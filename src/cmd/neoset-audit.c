@@ -458,8 +458,7 @@ static int run(const struct options *options)
         if (time && option_flag(options, "local"))
             audit_say(&audit,
                       "\"%s\" names no zone, so it is read as UTC; --local changes only the output. For "
-                      "local time, "
-                      "add the offset, as in 07:05+01:00",
+                      "local time, add the offset, as in 07:05+01:00",
                       time);
         r = reconstructs ? audit_reconstruct(options, &filter, &scratch, &audit, &err)
                          : open_journals(options, &audit, &err);
