@@ -35,9 +35,8 @@ static const cJSON *entries_of(const cJSON *object)
 /* 0 if it has none, as after a write to the scale subresource. */
 static int64_t time_of(const cJSON *entry)
 {
-    const char *text = json_str(entry, "time");
     int64_t at_us = 0;
-    return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
+    return kube_read_time(entry, "time", &at_us) ? at_us : 0;
 }
 
 static bool is_status(const cJSON *entry)

@@ -65,7 +65,8 @@ const char *kubelet_reason_known(const char *reason)
 {
     if (!reason || !*reason)
         return NULL;
-    return kube_container_error(reason) ?: kube_find_reason(disruptions, reason) ?: kube_find_reason(others, reason) ?: "Unknown";
+    const char *known = kube_container_error(reason) ?: kube_find_reason(disruptions, reason);
+    return known ?: kube_find_reason(others, reason) ?: "Unknown";
 }
 
 /* A * in pattern stands for the name of an object or of a key. */

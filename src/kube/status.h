@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Questions about an object's status. As in object.h, the object may be NULL or malformed. */
+ * Questions about an object's status and times. As in object.h, the object may be NULL or malformed. */
 #pragma once
 
+#include "base/time_text.h"
 #include "kube/object.h"
+
+/* Reads a member such as a condition's lastTransitionTime. Leaves *ret_us alone unless that is a time. */
+static inline bool kube_read_time(const cJSON *holder, const char *key, int64_t *ret_us)
+{
+    const char *text = json_str(holder, key);
+    return text && time_parse_rfc3339(text, ret_us, NULL) == 0;
+}
 
 /* 0 when absent. */
 static inline int64_t kube_observed_generation(const cJSON *object)

@@ -97,16 +97,12 @@ static int read_envelope(struct kube_watch *watch, char **ret_version, char **re
     return 0;
 }
 
-/* A list without a resourceVersion returns the most recent state, so an older one means that etcd was
- * restored. */
-static bool is_of_the_past(const struct kube_watch *watch)
-{
-    return watch->version && kube_version_compare(watch->list_version, watch->version) < 0;
-}
-
 static void end_list(struct kube_watch *watch)
 {
-    if (is_of_the_past(watch) && watch->callbacks.went_back) {
+    /* A list without a resourceVersion returns the most recent state, so an older one means that etcd was
+     * restored. */
+    bool is_older = watch->version && kube_version_compare(watch->list_version, watch->version) < 0;
+    if (is_older && watch->callbacks.went_back) {
         str_replace(&watch->version, NULL);
         watch->callbacks.went_back(watch->context);
         return;

@@ -193,12 +193,6 @@ static void after_refusal(struct kube_watch *watch, const struct kube_answer *an
     watch_try_later(watch, answer->retry_after_us);
 }
 
-static bool has_lived(const struct kube_watch *watch)
-{
-    return watch->stream_began_us > 0 &&
-           env_boot_us(watch->env) - watch->stream_began_us >= WATCH_GOOD_STREAM_US;
-}
-
 static void on_stream_done(void *context, const struct kube_answer *answer)
 {
     struct kube_watch *watch = context;
@@ -207,7 +201,7 @@ static void on_stream_done(void *context, const struct kube_answer *answer)
     env_timer_cancel(watch->env, &watch->timer);
     env_timer_cancel(watch->env, &watch->proves);
     bool answered = watch->stream_began_us > 0;
-    bool lived = has_lived(watch);
+    bool lived = answered && env_boot_us(watch->env) - watch->stream_began_us >= WATCH_GOOD_STREAM_US;
     if (lived)
         watch->failures = 0;
     if (watch->broken)

@@ -5,6 +5,7 @@
 #include "base/time_text.h"
 #include "control/step.h"
 #include "kube/object.h"
+#include "kube/status.h"
 #include "volume/backup.h"
 #include "volume/replicas.h"
 #include "volume/retention.h"
@@ -23,7 +24,7 @@ static bool is_from_backup(const cJSON *set)
 {
     JSON_EACH (entry, json_get(set, "metadata", "managedFields")) {
         int64_t written_us = 0;
-        if (time_parse_rfc3339(json_str(entry, "time") ?: "", &written_us, NULL) == 0 &&
+        if (kube_read_time(entry, "time", &written_us) &&
             written_us < kube_object_created_us(set) - ADMISSION_US)
             return true;
     }

@@ -52,19 +52,13 @@ static void settle(struct drive *drive)
     journal_commit(drive->options.journal);
 }
 
-/* The sizes that an earlier run requested, if it was for this uid. A StatefulSet that was recreated since, or
- * is in another cluster, has a different uid. */
-static char *sizes_of(const struct drive *drive)
-{
-    const char *come_from = drive->options.converge.come_from;
-    bool is_of_this = !come_from || converge_goal_is_of(come_from, drive->snapshot.set);
-    return is_of_this ? drive->options.converge.goal.sizes : NULL;
-}
-
+/* The sizes that an earlier run requested count only if it was for this uid. A StatefulSet that was recreated
+ * since, or is in another cluster, has a different uid. */
 static void make_converge(struct drive *drive)
 {
     struct converge_options options = drive->options.converge;
-    options.goal.sizes = sizes_of(drive);
+    if (options.come_from && !converge_goal_is_of(options.come_from, drive->snapshot.set))
+        options.goal.sizes = NULL;
     drive->converge = converge_make(&options);
 }
 

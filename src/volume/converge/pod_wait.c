@@ -5,6 +5,7 @@
 #include "volume/converge/internal.h"
 
 #include "kube/container_status.h"
+#include "kube/status.h"
 #include "volume/replicas.h"
 
 /* How long a pod that is not Ready is given: the expansion may be what makes it Ready. */
@@ -38,9 +39,7 @@ static bool is_failing(const struct converge *converge, const cJSON *pod)
         if (str_ends_with(kube_container_waiting_reason(container), "BackOff"))
             return true;
     int64_t since_us = kube_object_created_us(pod);
-    const char *since = json_str(kube_object_condition(pod, "Ready"), "lastTransitionTime");
-    if (since)
-        (void)time_parse_rfc3339(since, &since_us, NULL);
+    (void)kube_read_time(kube_object_condition(pod, "Ready"), "lastTransitionTime", &since_us);
     return converge_server_us(converge) - since_us >= HEAL_US;
 }
 

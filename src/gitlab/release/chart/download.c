@@ -225,8 +225,7 @@ struct downloads *downloads_make(struct chart_shared *shared)
 
 void downloads_free(struct downloads *downloads)
 {
-    struct download *download;
-    struct download *next;
+    struct download *download, *next;
     DL_FOREACH_SAFE (downloads->running, download, next)
         free_download(download);
     free(downloads);

@@ -432,8 +432,7 @@ void renderer_evict(struct renderer *renderer)
 
 void renderer_done(struct renderer *renderer)
 {
-    struct render_slot *slot;
-    struct render_slot *next;
+    struct render_slot *slot, *next;
     LL_FOREACH_SAFE (renderer->slots, slot, next)
         free_slot(slot);
     free(renderer->directory);

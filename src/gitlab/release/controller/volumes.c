@@ -4,6 +4,7 @@
  * resize has ended, so every pass reads the PVCs. */
 #include "gitlab/release/plan/volumes.h"
 #include "gitlab/release/controller/pass.h"
+#include "kube/status.h"
 #include "volume/expansion.h"
 
 static enum progress survey_volumes(struct pass *pass, const struct object_set *plan,
@@ -76,10 +77,9 @@ static void set_condition(struct pass *pass, const char *reason, const char *mes
 static int64_t unconverged_us(const struct pass *pass)
 {
     const cJSON *condition = kube_object_condition(pass->core, VOLUMES_CONVERGED);
-    const char *since = json_str(condition, "lastTransitionTime");
     int64_t since_us = 0;
-    if (!str_equal(json_str(condition, "status"), "False") || !since ||
-        time_parse_rfc3339(since, &since_us, NULL) < 0)
+    if (!str_equal(json_str(condition, "status"), "False") ||
+        !kube_read_time(condition, "lastTransitionTime", &since_us))
         return 0;
     return env_wall_us(pass->services->env) - since_us;
 }

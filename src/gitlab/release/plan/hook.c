@@ -4,6 +4,7 @@
 #include "base/time_text.h"
 #include "gitlab/release/names.h"
 #include "gitlab/release/plan/spec.h"
+#include "kube/status.h"
 
 #include <inttypes.h>
 #include <strings.h>
@@ -85,9 +86,8 @@ enum hook_result hook_result(enum kube_resource resource, const cJSON *live, int
 
 static int64_t retry_time(const cJSON *hooks, int64_t attempt)
 {
-    const char *text = json_str(hooks, "failedAt");
     int64_t failed_us = 0;
-    if (!text || time_parse_rfc3339(text, &failed_us, NULL) < 0)
+    if (!kube_read_time(hooks, "failedAt", &failed_us))
         return 0;
     int64_t delay_us = RETRY_FIRST_US;
     for (int64_t i = 1; i < attempt && delay_us < RETRY_LAST_US; i++)

@@ -91,17 +91,15 @@ static void inherit_outage(struct component *component, const cJSON *entry)
     component->inherited = json_bool_or(entry, "incident", false) ? STANDING_DOWN : STANDING_SHORT;
     component->served = INT64_MAX;
     /* The end of that second, so that a length that counts from it is still a minimum. */
-    if (time_parse_rfc3339(json_str(entry, "since") ?: "", &component->inherited_us, NULL) == 0)
+    if (kube_read_time(entry, "since", &component->inherited_us))
         component->inherited_us += US_PER_S - 1;
 }
 
 static bool existed_at_transition(const cJSON *live, const cJSON *condition)
 {
-    const char *since = json_str(condition, "lastTransitionTime");
     int64_t since_us = 0;
-    if (!live || !since)
-        return false;
-    return time_parse_rfc3339(since, &since_us, NULL) == 0 && kube_object_created_us(live) <= since_us;
+    return live && kube_read_time(condition, "lastTransitionTime", &since_us) &&
+           kube_object_created_us(live) <= since_us;
 }
 
 void serving_inherit(struct component *component, const cJSON *core, const cJSON *live)
@@ -114,8 +112,8 @@ void serving_inherit(struct component *component, const cJSON *core, const cJSON
                               existed_at_transition(live, kube_object_condition(core, SERVING)) ||
                               kube_condition_has_reason(live, "Progressing", "NewReplicaSetAvailable");
     if (was_available)
-        (void)time_parse_rfc3339(json_str(kube_object_condition(core, AVAILABLE), "lastTransitionTime"),
-                                 &component->whole_us, NULL);
+        (void)kube_read_time(kube_object_condition(core, AVAILABLE), "lastTransitionTime",
+                             &component->whole_us);
     CLEANUP_JSON cJSON *outage = find_outage(component, core);
     if (outage)
         inherit_outage(component, outage);
