@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "journal/chain.h"
 
-#include <stdio.h>
-
 enum { DOMAIN_ENTRY = 'E', DOMAIN_JOURNAL = 'J', LENGTH_NULL = -1 };
 
 struct chain {

@@ -38,7 +38,7 @@ void extract_scope_add(struct extract_scope *scope, const char *namespace, int64
 bool extract_scope_covers(const struct extract_scope *scope, const char *namespace, int64_t since_us,
                           int64_t until_us)
 {
-    for (const struct extract_range *range = scope->ranges; range < scope->ranges + scope->count; range++)
+    EACH (range, scope->ranges, scope->count)
         if (range->since_us <= since_us && until_us <= range->until_us &&
             (!*range->namespace || str_equal(range->namespace, namespace)))
             return true;
@@ -49,7 +49,7 @@ char *extract_scope_text(const struct extract_scope *scope)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     buf_addf(&text, "entry=%" PRId64, scope->entry);
-    for (const struct extract_range *range = scope->ranges; range < scope->ranges + scope->count; range++)
+    EACH (range, scope->ranges, scope->count)
         buf_addf(&text, "&range=%s,%" PRId64 ",%" PRId64, range->namespace, range->since_us, range->until_us);
     return buf_take(&text);
 }

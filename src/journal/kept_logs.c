@@ -78,7 +78,7 @@ static int compare_containers(const struct kept_log *a, const struct kept_log *b
 static int compare_times(const void *left, const void *right)
 {
     const struct kept_log *a = left, *b = right;
-    return (a->at_us > b->at_us) - (a->at_us < b->at_us) ?: compare_containers(a, b);
+    return COMPARE(a->at_us, b->at_us) ?: compare_containers(a, b);
 }
 
 struct kept_log *kept_logs_list(const char *journal_path, size_t *ret_count)
@@ -86,8 +86,7 @@ struct kept_log *kept_logs_list(const char *journal_path, size_t *ret_count)
     CLEANUP_FREE char *folder = kept_logs_folder(journal_path);
     struct listing listing = {0};
     (void)real_list_directory(NULL, folder, add_file, &listing, NULL);
-    if (listing.logs)
-        qsort(listing.logs, listing.count, sizeof(*listing.logs), compare_times);
+    SORT(listing.logs, listing.count, compare_times);
     *ret_count = listing.count;
     return listing.logs;
 }
@@ -159,16 +158,14 @@ static bool is_less_useful(const struct kept_log *logs, size_t index, size_t oth
 /* The oldest log, the first exit's and the newest always stay. */
 static void limit_container(const char *journal_path, const struct kept_log *added)
 {
-    size_t count = 0, own = 0;
+    size_t count = 0;
     CLEANUP_FREE struct kept_log *logs = kept_logs_list(journal_path, &count);
-    for (size_t i = 0; i < count; i++)
-        if (compare_containers(&logs[i], added) == 0)
-            logs[own++] = logs[i];
-    if (own <= KEPT_LOGS_PER_CONTAINER)
+    KEEP_IF(logs, count, log, compare_containers(log, added) == 0);
+    if (count <= KEPT_LOGS_PER_CONTAINER)
         return;
     bool is_first_exit_second = !logs[0].has_exited && logs[1].has_exited;
     size_t least = is_first_exit_second ? 2 : 1;
-    for (size_t i = least + 1; i + 1 < own; i++)
+    for (size_t i = least + 1; i + 1 < count; i++)
         if (is_less_useful(logs, i, least))
             least = i;
     delete_log(journal_path, &logs[least]);

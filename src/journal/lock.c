@@ -25,8 +25,16 @@ static struct flock whole_file(void)
     return (struct flock){.l_type = F_WRLCK, .l_whence = SEEK_SET};
 }
 
-/* Who holds the lock, as "1234 on mysql-operator-0", or NULL. Another process wrote the text, so unprintable
- * bytes are replaced before it goes into a message. The caller frees it. */
+/* Another process wrote the text, so only its first line, without unprintable bytes, goes into a message. */
+static void keep_printable_line(char *text)
+{
+    text[strcspn(text, "\n")] = '\0';
+    for (char *at = text; *at; at++)
+        if ((unsigned char)*at < ' ' || (unsigned char)*at >= 127)
+            *at = '?';
+}
+
+/* Who holds the lock, as "1234 on mysql-operator-0", or NULL. The caller frees it. */
 static char *read_holder(int fd)
 {
     char text[256];
@@ -34,10 +42,7 @@ static char *read_holder(int fd)
     if (length <= 0)
         return NULL;
     text[length] = '\0';
-    text[strcspn(text, "\n")] = '\0';
-    for (char *at = text; *at; at++)
-        if ((unsigned char)*at < ' ' || (unsigned char)*at >= 127)
-            *at = '?';
+    keep_printable_line(text);
     char *space = strchr(text, ' ');
     if (!space || !space[1])
         return xstrndup(text, (size_t)(space ? space - text : length));
@@ -51,7 +56,7 @@ static int refuse(int fd, const char *journal_path, struct error **err)
     return error_set(err, ERROR_LOCKED,
                      "journal %s is in use by process %s: a journal allows one writer; wait for that process "
                      "or stop it, or choose another journal file",
-                     journal_path, holder ? holder : "(unknown)");
+                     journal_path, holder ?: "(unknown)");
 }
 
 int lock_take(const char *lock_path, const char *journal_path, const char *identity, int *ret_fd,
@@ -68,7 +73,7 @@ int lock_take(const char *lock_path, const char *journal_path, const char *ident
     }
     /* The holder's name is only for another process's error message. So a failed write is ignored: a full
      * disk must not prevent the start. */
-    CLEANUP_FREE char *holder = xasprintf("%ld %s\n", (long)getpid(), identity ? identity : "");
+    CLEANUP_FREE char *holder = xasprintf("%ld %s\n", (long)getpid(), identity ?: "");
     if (ftruncate(fd, 0) == 0 && pwrite(fd, holder, strlen(holder), 0) < 0)
         (void)!ftruncate(fd, 0);
     *ret_fd = fd;
@@ -131,10 +136,7 @@ static void read_name(long pid, char name[static NAME_MAX_BYTES])
     if (!fgets(name, NAME_MAX_BYTES, file))
         name[0] = '\0';
     fclose(file);
-    name[strcspn(name, "\n")] = '\0';
-    for (char *at = name; *at; at++)
-        if ((unsigned char)*at < ' ' || (unsigned char)*at >= 127)
-            *at = '?';
+    keep_printable_line(name);
 }
 
 char *lock_writer_text(const char *shm_path)

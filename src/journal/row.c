@@ -54,12 +54,10 @@ bool row_read(sqlite3_stmt *statement, int first, struct journal_entry *ret)
     return sound && ret->hash;
 }
 
+/* SQLite binds a null pointer as NULL, for a blob too. */
 static void bind_text(sqlite3_stmt *statement, int parameter, const char *text)
 {
-    if (text)
-        ENSURE(sqlite3_bind_text(statement, parameter, text, -1, SQLITE_STATIC) == SQLITE_OK);
-    else
-        ENSURE(sqlite3_bind_null(statement, parameter) == SQLITE_OK);
+    ENSURE(sqlite3_bind_text(statement, parameter, text, -1, SQLITE_STATIC) == SQLITE_OK);
 }
 
 /* Columns that are NULL in the file are zero in the struct. */
@@ -67,14 +65,6 @@ static void bind_number_or_null(sqlite3_stmt *statement, int parameter, int64_t 
 {
     if (number)
         sqlite3_bind_int64(statement, parameter, number);
-    else
-        sqlite3_bind_null(statement, parameter);
-}
-
-static void bind_hash(sqlite3_stmt *statement, int parameter, const uint8_t *bytes)
-{
-    if (bytes)
-        sqlite3_bind_blob(statement, parameter, bytes, SHA256_SIZE, SQLITE_STATIC);
     else
         sqlite3_bind_null(statement, parameter);
 }
@@ -100,9 +90,32 @@ void row_bind(sqlite3_stmt *statement, const struct journal_entry *entry)
     bind_text(statement, parameter++, entry->version);
     bind_number_or_null(statement, parameter++, entry->http);
     bind_text(statement, parameter++, entry->audit_id);
-    bind_hash(statement, parameter++, entry->digest);
+    sqlite3_bind_blob(statement, parameter++, entry->digest, SHA256_SIZE, SQLITE_STATIC);
     bind_text(statement, parameter++, entry->reason);
     bind_text(statement, parameter++, entry->detail);
-    bind_hash(statement, parameter++, entry->hash);
+    sqlite3_bind_blob(statement, parameter++, entry->hash, SHA256_SIZE, SQLITE_STATIC);
     POST(parameter == ROW_COLUMN_COUNT + 1);
+}
+
+struct journal_entry row_copy(struct arena *arena, const struct journal_entry *entry)
+{
+    struct journal_entry copy = *entry;
+    copy.action = arena_copy_text(arena, entry->action);
+    copy.object = arena_copy_text(arena, entry->object);
+    copy.namespace = arena_copy_text(arena, entry->namespace);
+    copy.name = arena_copy_text(arena, entry->name);
+    copy.uid = arena_copy_text(arena, entry->uid);
+    copy.version = arena_copy_text(arena, entry->version);
+    copy.audit_id = arena_copy_text(arena, entry->audit_id);
+    copy.digest = arena_copy(arena, entry->digest, SHA256_SIZE);
+    copy.reason = arena_copy_text(arena, entry->reason);
+    copy.detail = arena_copy_text(arena, entry->detail);
+    copy.hash = arena_copy(arena, entry->hash, SHA256_SIZE);
+    return copy;
+}
+
+cJSON *row_parse_detail(const char *detail)
+{
+    cJSON *tree = NULL;
+    return detail && json_parse(detail, strlen(detail), &tree, NULL) == 0 ? tree : NULL;
 }

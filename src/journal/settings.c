@@ -53,14 +53,11 @@ static int query_text(sqlite3 *db, const char *sql, char **ret, struct error **e
 
 int settings_query_int64(sqlite3 *db, const char *sql, int64_t *ret, struct error **err)
 {
-    char *text = NULL;
+    CLEANUP_FREE char *text = NULL;
     int result = query_text(db, sql, &text, err);
-    if (result < 0)
-        return result;
-    int64_t number = text ? strtoll(text, NULL, 10) : 0;
-    free(text);
-    *ret = number;
-    return 0;
+    if (result == 0)
+        *ret = text ? strtoll(text, NULL, 10) : 0;
+    return result;
 }
 
 static int apply_one(sqlite3 *db, const char *path, const struct setting *setting, struct error **err)
@@ -83,7 +80,7 @@ static int apply_one(sqlite3 *db, const char *path, const struct setting *settin
         return 0;
     return error_set(err, ERROR_UNSUPPORTED,
                      "journal %s: setting %s=%s had no effect (the value is %s): use a local disk", path,
-                     setting->name, setting->set, found ? found : "unset");
+                     setting->name, setting->set, found ?: "unset");
 }
 
 static int apply_defensive(sqlite3 *db, const char *path, struct error **err)

@@ -11,5 +11,5 @@ char *journal_step_key(const char *nonce, int64_t seq, const char *detail)
     if (detail && strstr(detail, JOURNAL_DETAIL_FIRST_KEY))
         (void)json_parse(detail, strlen(detail), &tree, NULL);
     const char *first = json_str(tree, JOURNAL_DETAIL_FIRST_KEY);
-    return first ? xstrdup(first) : xasprintf("%s-%lld", nonce ? nonce : "?", (long long)seq);
+    return first ? xstrdup(first) : xasprintf("%s-%lld", nonce ?: "?", (long long)seq);
 }

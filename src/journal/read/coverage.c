@@ -5,18 +5,13 @@
 
 static void visit_coverage(void *context, sqlite3_stmt *statement)
 {
-    const char *text = (const char *)sqlite3_column_text(statement, 0) ?: "";
-    (void)json_parse(text, strlen(text), context, NULL);
+    *(cJSON **)context = row_parse_detail((const char *)sqlite3_column_text(statement, 0));
 }
 
 int journal_read_coverage(struct journal_reader *reader, cJSON **ret, struct error **err)
 {
     *ret = NULL;
-    struct query query = QUERY_INIT;
-    query_add(&query, COVERAGE_QUERY);
-    int result = query_run(reader, &query, visit_coverage, (void *)ret, err);
-    query_done(&query);
-    return result;
+    return query_run_sql(reader, COVERAGE_QUERY, visit_coverage, (void *)ret, err);
 }
 
 /* A Namespace can be recreated, so one equal UID outweighs another that differs. */

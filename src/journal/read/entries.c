@@ -2,8 +2,6 @@
 #include "journal/history.h"
 #include "journal/read/internal.h"
 
-#include <stdio.h>
-
 /* The predicate of the partial index entry_target. SQLite uses that index only if a query repeats its
  * predicate exactly. */
 static const char names_itself[] = " AND (kind = 'intent' OR kind = 'wait_begin' OR kind = 'begin')";
@@ -23,10 +21,9 @@ enum { BOUNDS_ROWS_MAX = 50000 };
 
 static void visit_bounds(void *context, sqlite3_stmt *statement)
 {
-    struct bounds *bounds = context;
-    bounds->low = sqlite3_column_int64(statement, 0);
-    bounds->high = sqlite3_column_int64(statement, 1);
-    bounds->count = sqlite3_column_int64(statement, 2);
+    *(struct bounds *)context =
+        (struct bounds){sqlite3_column_int64(statement, 0), sqlite3_column_int64(statement, 1),
+                        sqlite3_column_int64(statement, 2)};
 }
 
 /* Of the rows of the snapshot with since <= at_us < until (0: no limit), at most rows_max of them. */
@@ -38,18 +35,11 @@ static int read_bounds(struct journal_reader *reader, int64_t since_us, int64_t 
     /* seq is the last column of the time index, so these limits need no read of the table. */
     query_add_number(&query, " WHERE seq > ", reader->meta.pruned_seq);
     query_add_number(&query, " AND seq <= ", reader->meta.head_seq);
-    query_add_number(&query, " AND at_us >= ", since_us ? since_us : INT64_MIN);
-    query_add_number(&query, " AND at_us < ", until_us ? until_us : INT64_MAX);
+    query_add_number(&query, " AND at_us >= ", since_us ?: INT64_MIN);
+    query_add_number(&query, " AND at_us < ", until_us ?: INT64_MAX);
     query_add_number(&query, " LIMIT ", rows_max);
     query_add(&query, ")");
-    int result = query_run(reader, &query, visit_bounds, ret, err);
-    query_done(&query);
-    return result;
-}
-
-static void visit_time(void *context, sqlite3_stmt *statement)
-{
-    *(int64_t *)context = sqlite3_column_int64(statement, 0);
+    return query_run(reader, &query, visit_bounds, ret, err);
 }
 
 /* Is more of the history before this time than after it? */
@@ -60,8 +50,7 @@ static int is_late(struct journal_reader *reader, int64_t at_us, bool *ret, stru
     query_add_number(&query, "SELECT at_us FROM entry WHERE seq >= ",
                      (reader->meta.pruned_seq + reader->meta.head_seq) / 2);
     query_add(&query, " ORDER BY seq LIMIT 1");
-    int result = query_run(reader, &query, visit_time, &middle_us, err);
-    query_done(&query);
+    int result = query_run(reader, &query, query_visit_number, &middle_us, err);
     if (result == 0)
         *ret = at_us > middle_us;
     return result;
@@ -241,7 +230,6 @@ int entry_cursor_next(struct journal_reader *reader, struct entry_cursor *cursor
         &query, cursor->filter.newest_first ? " ORDER BY seq DESC LIMIT " : " ORDER BY seq LIMIT ", rows);
     int result =
         query_run(reader, &query, cursor->filter.is_brief ? page_visit_brief : page_visit, page, err);
-    query_done(&query);
     if (result < 0)
         return result;
     if (page->unsound)
@@ -262,16 +250,13 @@ int entry_cursor_each(struct journal_reader *reader, struct entry_cursor *cursor
                       void *context, struct error **err)
 {
     struct page page = {0};
-    int result = 0;
-    do {
-        result = entry_cursor_next(reader, cursor, &page, err);
-        for (size_t i = 0; result == 0 && i < page.count; i++) {
-            if (!each(context, &page.entries[i])) {
+    int result;
+    while ((result = entry_cursor_next(reader, cursor, &page, err)) == 0 && page.count > 0)
+        EACH (entry, page.entries, page.count)
+            if (!each(context, entry)) {
                 cursor->left = 0;
                 break;
             }
-        }
-    } while (result == 0 && page.count > 0);
     page_done(&page);
     return result;
 }

@@ -41,13 +41,15 @@ void query_add_number(struct query *query, const char *sql, int64_t number);
 void query_add_text(struct query *query, const char *sql, const char *text);
 /* The condition of journal_object_matches(). */
 void query_add_object(struct query *query, const char *wanted);
-void query_done(struct query *query);
-int query_prepare(struct journal_reader *reader, const struct query *query, sqlite3_stmt **ret,
-                  struct error **err);
-/* Steps until done or page rows; visit copies what it needs. The statement is reused. */
+/* Steps until done or page rows; visit copies what it needs. The statement is reused, and the query freed. */
 typedef void query_visit(void *context, sqlite3_stmt *statement);
-int query_run(struct journal_reader *reader, const struct query *query, query_visit *visit, void *context,
+int query_run(struct journal_reader *reader, struct query *query, query_visit *visit, void *context,
               struct error **err);
+/* The same for a query without parameters. */
+int query_run_sql(struct journal_reader *reader, const char *sql, query_visit *visit, void *context,
+                  struct error **err);
+/* query_visit: stores the first column in an int64_t. */
+void query_visit_number(void *number, sqlite3_stmt *statement);
 
 #define READER_OPERATION_COLUMNS                                                                             \
     "id, kind, object, namespace, name, come_from, go_to, begun_us, ended_us, outcome, steps, attempts"
@@ -132,12 +134,8 @@ struct page {
     bool unsound;        /* a row could not be read */
     int64_t unsound_seq; /* of the first such row */
 };
-/* Room for one more entry. */
-struct journal_entry *page_add(struct page *page);
 void page_clear(struct page *page);
 void page_done(struct page *page);
-/* Copies *entry with its texts into the arena. */
-struct journal_entry page_copy(struct arena *arena, const struct journal_entry *entry);
 /* query_visit: columns 0.. are ROW_COLUMNS. */
 void page_visit(void *page, sqlite3_stmt *statement);
 /* The same for READER_BRIEF_COLUMNS. */
@@ -159,6 +157,4 @@ int entry_cursor_next(struct journal_reader *reader, struct entry_cursor *cursor
 int entry_cursor_each(struct journal_reader *reader, struct entry_cursor *cursor, journal_entry_each *each,
                       void *context, struct error **err);
 
-/* The nonce of a run, or NULL when its start was pruned and is known no more. The reader's. */
-int reader_nonce(struct journal_reader *reader, int64_t run, const char **ret, struct error **err);
 void reader_nonces_free(struct journal_reader *reader);

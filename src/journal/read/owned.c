@@ -50,21 +50,20 @@ static int find_skipped(struct journal_reader *reader, const char *owner, struct
                                        skip_entry, sqlite3_result_null);
     if (code != SQLITE_OK)
         return reader_fail(reader, code, err);
-    struct query any = QUERY_INIT, own = QUERY_INIT;
+    struct query any = QUERY_INIT;
     query_add_number(&any, "SELECT skip(seq) FROM entry WHERE operation > ", skipped->low);
     if (skipped->high < reader->meta.head_seq)
         query_add_number(&any, " AND operation <= ", skipped->high);
-    query_add_text(&own, "SELECT seq FROM entry WHERE operation IN (SELECT id FROM operation WHERE name = ",
-                   owner ? owner : "");
+    int result = query_run(reader, &any, visit_nothing, NULL, err);
+    if (result < 0 || !owner)
+        return result;
+    struct query own = QUERY_INIT;
+    query_add_text(&own,
+                   "SELECT seq FROM entry WHERE operation IN (SELECT id FROM operation WHERE name = ", owner);
     query_add_number(&own, " AND id > ", skipped->low);
     query_add_number(&own, " AND id <= ", skipped->high);
     query_add(&own, ")");
-    int result = query_run(reader, &any, visit_nothing, NULL, err);
-    if (result == 0 && owner)
-        result = query_run(reader, &own, visit_own, skipped, err);
-    query_done(&any);
-    query_done(&own);
-    return result;
+    return query_run(reader, &own, visit_own, skipped, err);
 }
 
 /* Moves the cursor to the next range with entries to read. False if there is none. */

@@ -41,17 +41,11 @@ void query_add_object(struct query *query, const char *wanted)
     query_add(query, " COLLATE NOCASE");
 }
 
-void query_done(struct query *query)
-{
-    buf_done(&query->sql);
-    query->count = 0;
-}
-
 static sqlite3_stmt *take_recent(struct journal_reader *reader, const char *sql)
 {
-    for (size_t i = 0; i < READER_RECENT_MAX; i++)
-        if (reader->recent[i] && str_equal(sqlite3_sql(reader->recent[i]), sql))
-            return STEAL(reader->recent[i]);
+    EACH_MUTABLE (recent, reader->recent, READER_RECENT_MAX)
+        if (*recent && str_equal(sqlite3_sql(*recent), sql))
+            return STEAL(*recent);
     return NULL;
 }
 
@@ -64,8 +58,8 @@ static void keep_recent(struct journal_reader *reader, sqlite3_stmt *statement)
     reader->recent[slot] = statement;
 }
 
-int query_prepare(struct journal_reader *reader, const struct query *query, sqlite3_stmt **ret,
-                  struct error **err)
+static int prepare(struct journal_reader *reader, const struct query *query, sqlite3_stmt **ret,
+                   struct error **err)
 {
     sqlite3_stmt *statement = take_recent(reader, buf_text(&query->sql));
     int code =
@@ -83,24 +77,34 @@ int query_prepare(struct journal_reader *reader, const struct query *query, sqli
     return 0;
 }
 
-int query_run(struct journal_reader *reader, const struct query *query, query_visit *visit, void *context,
+int query_run(struct journal_reader *reader, struct query *query, query_visit *visit, void *context,
               struct error **err)
 {
     sqlite3_stmt *statement = NULL;
-    int result = query_prepare(reader, query, &statement, err);
+    int result = prepare(reader, query, &statement, err);
+    buf_done(&query->sql);
     if (result < 0)
         return result;
-    int code = sqlite3_step(statement);
-    while (code == SQLITE_ROW) {
+    int code;
+    while ((code = sqlite3_step(statement)) == SQLITE_ROW)
         visit(context, statement);
-        code = sqlite3_step(statement);
-    }
-    if (code == SQLITE_DONE)
-        code = SQLITE_OK;
-    if (code != SQLITE_OK)
+    if (code != SQLITE_DONE)
         result = reader_fail(reader, code, err);
     keep_recent(reader, statement);
     return result;
+}
+
+int query_run_sql(struct journal_reader *reader, const char *sql, query_visit *visit, void *context,
+                  struct error **err)
+{
+    struct query query = QUERY_INIT;
+    query_add(&query, sql);
+    return query_run(reader, &query, visit, context, err);
+}
+
+void query_visit_number(void *number, sqlite3_stmt *statement)
+{
+    *(int64_t *)number = sqlite3_column_int64(statement, 0);
 }
 
 /* --- kept statements -------------------------------------------------------------------------- */
@@ -166,18 +170,11 @@ int64_t reader_detail_number(const char *detail, const char *key)
     if (detail[0] == '{' && detail[1] == '"' && strncmp(detail + 2, key, length) == 0 &&
         detail[2 + length] == '"' && detail[3 + length] == ':')
         return strtoll(detail + 4 + length, NULL, 10);
-    CLEANUP_JSON cJSON *tree = NULL;
-    if (json_parse(detail, strlen(detail), &tree, NULL) < 0)
-        return 0;
+    CLEANUP_JSON cJSON *tree = row_parse_detail(detail);
     return json_int64_or(tree, key, 0);
 }
 
 /* --- pages ------------------------------------------------------------------------------------ */
-
-struct journal_entry *page_add(struct page *page)
-{
-    return APPEND(page->entries, page->count, (struct journal_entry){0});
-}
 
 void page_clear(struct page *page)
 {
@@ -193,23 +190,6 @@ void page_done(struct page *page)
     page->count = 0;
 }
 
-struct journal_entry page_copy(struct arena *arena, const struct journal_entry *entry)
-{
-    struct journal_entry copy = *entry;
-    copy.action = arena_copy_text(arena, entry->action);
-    copy.object = arena_copy_text(arena, entry->object);
-    copy.namespace = arena_copy_text(arena, entry->namespace);
-    copy.name = arena_copy_text(arena, entry->name);
-    copy.uid = arena_copy_text(arena, entry->uid);
-    copy.version = arena_copy_text(arena, entry->version);
-    copy.audit_id = arena_copy_text(arena, entry->audit_id);
-    copy.digest = arena_copy(arena, entry->digest, SHA256_SIZE);
-    copy.reason = arena_copy_text(arena, entry->reason);
-    copy.detail = arena_copy_text(arena, entry->detail);
-    copy.hash = arena_copy(arena, entry->hash, SHA256_SIZE);
-    return copy;
-}
-
 static const char *copy_text(struct page *page, sqlite3_stmt *statement, int column)
 {
     return arena_copy_text(&page->arena, (const char *)sqlite3_column_text(statement, column));
@@ -218,7 +198,7 @@ static const char *copy_text(struct page *page, sqlite3_stmt *statement, int col
 void page_visit_brief(void *context, sqlite3_stmt *statement)
 {
     struct page *page = context;
-    *page_add(page) = (struct journal_entry){
+    const struct journal_entry entry = {
         .seq = sqlite3_column_int64(statement, 0),
         .kind = (enum journal_kind)journal_kind_of_text((const char *)sqlite3_column_text(statement, 1)),
         .run = sqlite3_column_int64(statement, 2),
@@ -231,6 +211,7 @@ void page_visit_brief(void *context, sqlite3_stmt *statement)
         .detail = copy_text(page, statement, 9),
         .operation = sqlite3_column_int64(statement, 10),
     };
+    APPEND(page->entries, page->count, entry);
 }
 
 void page_visit(void *context, sqlite3_stmt *statement)
@@ -243,5 +224,5 @@ void page_visit(void *context, sqlite3_stmt *statement)
         page->unsound = true;
         return;
     }
-    *page_add(page) = page_copy(&page->arena, &entry);
+    APPEND(page->entries, page->count, row_copy(&page->arena, &entry));
 }

@@ -192,15 +192,12 @@ static void visit_head(void *context, sqlite3_stmt *statement)
 static int read_snapshot(struct snapshot *snapshot, struct error **err)
 {
     struct journal_reader *reader = snapshot->reader;
-    struct query meta = QUERY_INIT;
-    query_add(&meta, "SELECT journal_id, created_us, pruned_seq, pruned_hash FROM meta");
-    int result = query_run(reader, &meta, visit_meta, snapshot, err);
-    query_done(&meta);
-    struct query head = QUERY_INIT;
-    query_add(&head, "SELECT seq, at_us, run, mono_us, hash, kind FROM entry ORDER BY seq DESC LIMIT 1");
+    int result = query_run_sql(reader, "SELECT journal_id, created_us, pruned_seq, pruned_hash FROM meta",
+                               visit_meta, snapshot, err);
     if (result == 0)
-        result = query_run(reader, &head, visit_head, snapshot, err);
-    query_done(&head);
+        result = query_run_sql(
+            reader, "SELECT seq, at_us, run, mono_us, hash, kind FROM entry ORDER BY seq DESC LIMIT 1",
+            visit_head, snapshot, err);
     if (result == 0 && (!snapshot->has_meta || snapshot->unsound))
         return error_set(err, ERROR_CORRUPT,
                          "journal %s: cannot read the journal id: " JOURNAL_RESTORE_ADVICE,
@@ -327,10 +324,10 @@ void journal_reader_close(struct journal_reader *reader)
     if (!reader)
         return;
     reader_nonces_free(reader);
-    for (int i = 0; i < READER_KEPT_COUNT; i++)
-        sqlite3_finalize(reader->kept[i]);
-    for (int i = 0; i < READER_RECENT_MAX; i++)
-        sqlite3_finalize(reader->recent[i]);
+    EACH (statement, reader->kept, READER_KEPT_COUNT)
+        sqlite3_finalize(*statement);
+    EACH (statement, reader->recent, READER_RECENT_MAX)
+        sqlite3_finalize(*statement);
     ENSURE(sqlite3_close(reader->db) == SQLITE_OK);
     place_done(&reader->place);
     free(reader->journal_id);

@@ -3,47 +3,25 @@
 #include "journal/coverage.h"
 #include "journal/read/internal.h"
 
-struct run_visit {
-    struct journal_entry last;
-    int open_steps;
-    bool found;
-};
-
-static int run_at(const struct journal_reader *reader, const struct run_visit *visit,
-                  struct journal_run_record *run)
+static enum journal_run_end end_of(const struct journal_meta *meta, int64_t run,
+                                   const struct journal_entry *last)
 {
-    run->last_us = visit->last.at_us;
-    run->last_seq = visit->last.seq;
-    run->epoch = visit->last.epoch;
-    run->open_steps = visit->open_steps;
-    if (visit->last.kind == JOURNAL_STOP) {
-        run->end = JOURNAL_RUN_STOPPED;
-        run->stop_reason = visit->last.reason ? visit->last.reason : "";
-    } else if (reader->meta.lives && run->run == reader->meta.newest_run) {
-        run->end = JOURNAL_RUN_LIVES;
-    } else if (reader->meta.is_backup && run->run == reader->meta.newest_run) {
-        run->end = JOURNAL_RUN_UNKNOWN;
-    } else {
-        run->end = JOURNAL_RUN_DIED;
-    }
-    return 0;
+    if (last->kind == JOURNAL_STOP)
+        return JOURNAL_RUN_STOPPED;
+    if (run != meta->newest_run)
+        return JOURNAL_RUN_DIED;
+    if (meta->lives)
+        return JOURNAL_RUN_LIVES;
+    return meta->is_backup ? JOURNAL_RUN_UNKNOWN : JOURNAL_RUN_DIED;
 }
 
-static void visit_count(void *context, sqlite3_stmt *statement)
-{
-    int *count = context;
-    *count = sqlite3_column_int(statement, 0);
-}
-
-static int count_open_steps(struct journal_reader *reader, int64_t run, int *ret, struct error **err)
+static int count_open_steps(struct journal_reader *reader, int64_t run, int64_t *ret, struct error **err)
 {
     struct query query = QUERY_INIT;
     query_add_number(
         &query,
         "SELECT count(*) FROM open_step AS o CROSS JOIN entry AS e ON e.seq = o.step WHERE e.run = ", run);
-    int result = query_run(reader, &query, visit_count, ret, err);
-    query_done(&query);
-    return result;
+    return query_run(reader, &query, query_visit_number, ret, err);
 }
 
 static int read_one(struct journal_reader *reader, int64_t seq, struct page *page, struct error **err)
@@ -51,9 +29,7 @@ static int read_one(struct journal_reader *reader, int64_t seq, struct page *pag
     page_clear(page);
     struct query query = QUERY_INIT;
     query_add_number(&query, "SELECT " ROW_COLUMNS("") " FROM entry WHERE seq = ", seq);
-    int result = query_run(reader, &query, page_visit, page, err);
-    query_done(&query);
-    return result;
+    return query_run(reader, &query, page_visit, page, err);
 }
 
 /* Sets until when the run watched all kinds. The journal stores only the latest coverage (coverage.h), so
@@ -64,8 +40,8 @@ static int read_watched(struct journal_reader *reader, struct journal_run_record
     CLEANUP_JSON cJSON *tree = NULL;
     int result = run->last_seq == reader->meta.head_seq ? journal_read_coverage(reader, &tree, err)
                                                         : read_one(reader, run->last_seq + 1, &next, err);
-    if (next.count == 1 && next.entries[0].detail)
-        (void)json_parse(next.entries[0].detail, strlen(next.entries[0].detail), &tree, NULL);
+    if (next.count == 1)
+        tree = row_parse_detail(next.entries[0].detail);
     page_done(&next);
     const cJSON *coverage = json_get(tree, COVERAGE_BEFORE) ?: tree;
     const cJSON *watched = json_get(coverage, COVERAGE_WATCHED);
@@ -81,18 +57,16 @@ static int hand_out(struct journal_reader *reader, const struct journal_entry *f
                     journal_run_each *each, void *context, bool *ret_more, struct error **err)
 {
     struct page page = {0};
-    struct run_visit visit = {0};
+    int64_t open_steps = 0;
     int result = read_one(reader, last_seq, &page, err);
     if (result == 0)
-        result = count_open_steps(reader, first->run, &visit.open_steps, err);
+        result = count_open_steps(reader, first->run, &open_steps, err);
     if (result < 0 || page.count == 0) {
         page_done(&page);
         return result;
     }
-    visit.last = page.entries[0];
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (first->detail && json_parse(first->detail, strlen(first->detail), &detail, NULL) < 0)
-        detail = NULL;
+    const struct journal_entry *last = &page.entries[0];
+    CLEANUP_JSON cJSON *detail = row_parse_detail(first->detail);
     struct journal_run_record run = {
         .run = first->run,
         .nonce = json_str(detail, "nonce"),
@@ -100,8 +74,13 @@ static int hand_out(struct journal_reader *reader, const struct journal_entry *f
         .version = json_str(detail, "version"),
         .pid = json_int64_or(detail, "pid", 0),
         .begun_us = first->at_us,
+        .last_us = last->at_us,
+        .last_seq = last->seq,
+        .epoch = last->epoch,
+        .open_steps = (int)open_steps,
+        .end = end_of(&reader->meta, first->run, last),
+        .stop_reason = last->kind == JOURNAL_STOP ? last->reason ?: "" : NULL,
     };
-    run_at(reader, &visit, &run);
     result = read_watched(reader, &run, err);
     if (result == 0)
         *ret_more = each(context, &run);
@@ -118,9 +97,7 @@ static int read_starts(struct journal_reader *reader, int64_t before, struct pag
     query_add_number(&query, " AND seq < ", before);
     query_add_number(&query, " AND seq > ", reader->meta.pruned_seq);
     query_add_number(&query, " ORDER BY seq DESC LIMIT ", READER_PAGE_ROWS);
-    int result = query_run(reader, &query, page_visit, page, err);
-    query_done(&query);
-    return result;
+    return query_run(reader, &query, page_visit, page, err);
 }
 
 /* Reports the oldest run, if retention has removed its `start` entry but not all of its entries. */

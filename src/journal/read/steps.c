@@ -15,8 +15,7 @@ struct nonce {
 
 static void visit_detail(void *context, sqlite3_stmt *statement)
 {
-    char **detail = context;
-    str_replace(detail, (const char *)sqlite3_column_text(statement, 0));
+    str_replace(context, (const char *)sqlite3_column_text(statement, 0));
 }
 
 static int read_detail(struct journal_reader *reader, const char *sql, int64_t run, char **ret,
@@ -24,12 +23,11 @@ static int read_detail(struct journal_reader *reader, const char *sql, int64_t r
 {
     struct query query = QUERY_INIT;
     query_add_number(&query, sql, run);
-    int result = query_run(reader, &query, visit_detail, ret, err);
-    query_done(&query);
-    return result;
+    return query_run(reader, &query, visit_detail, ret, err);
 }
 
-int reader_nonce(struct journal_reader *reader, int64_t run, const char **ret, struct error **err)
+/* The nonce of a run, or NULL when its start was pruned and is known no more. The reader's. */
+static int find_nonce(struct journal_reader *reader, int64_t run, const char **ret, struct error **err)
 {
     struct nonce *nonce = NULL;
     HASH_FIND(hh, reader->nonces, &run, sizeof(run), nonce);
@@ -49,9 +47,7 @@ int reader_nonce(struct journal_reader *reader, int64_t run, const char **ret, s
                              run, &detail, err);
     if (result < 0)
         return result;
-    CLEANUP_JSON cJSON *tree = NULL;
-    if (detail && json_parse(detail, strlen(detail), &tree, NULL) < 0)
-        tree = NULL;
+    CLEANUP_JSON cJSON *tree = row_parse_detail(detail);
     nonce = xcalloc(1, sizeof(*nonce));
     nonce->run = run;
     nonce->text = xstrdup_or_null(json_str(tree, "nonce"));
@@ -60,15 +56,15 @@ int reader_nonce(struct journal_reader *reader, int64_t run, const char **ret, s
     return 0;
 }
 
+static void free_nonce(struct nonce *nonce)
+{
+    free(nonce->text);
+    free(nonce);
+}
+
 void reader_nonces_free(struct journal_reader *reader)
 {
-    struct nonce *nonce = NULL;
-    struct nonce *next = NULL;
-    HASH_ITER (hh, reader->nonces, nonce, next) {
-        HASH_DEL(reader->nonces, nonce);
-        free(nonce->text);
-        free(nonce);
-    }
+    FREE_TABLE(reader->nonces, free_nonce);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -87,7 +83,7 @@ static bool visit_outcome(void *context, sqlite3_stmt *statement)
     if (!row_read(statement, 0, &outcome))
         return true;
     visit->step->has_outcome = true;
-    visit->step->outcome = page_copy(visit->arena, &outcome);
+    visit->step->outcome = row_copy(visit->arena, &outcome);
     return true;
 }
 
@@ -99,29 +95,20 @@ static bool visit_unknowns(void *context, sqlite3_stmt *statement)
     return true;
 }
 
-static int read_outcome(struct journal_reader *reader, struct step_visit *visit, struct error **err)
-{
-    const int64_t numbers[] = {visit->step->intent.seq, reader->meta.head_seq};
-    return kept_run(reader, READER_OUTCOME, numbers, ARRAY_SIZE(numbers), visit_outcome, visit, err);
-}
-
-static int read_unknowns(struct journal_reader *reader, struct step_visit *visit, struct error **err)
-{
-    const struct journal_entry *intent = &visit->step->intent;
-    const int64_t numbers[] = {intent->operation, intent->seq, reader->meta.head_seq};
-    return kept_run(reader, READER_UNKNOWNS, numbers, ARRAY_SIZE(numbers), visit_unknowns, visit, err);
-}
-
 static int complete(struct journal_reader *reader, struct arena *arena, struct journal_step_record *step,
                     struct error **err)
 {
     struct step_visit visit = {.arena = arena, .step = step};
     const char *nonce = NULL;
-    int result = reader_nonce(reader, step->intent.run, &nonce, err);
+    int result = find_nonce(reader, step->intent.run, &nonce, err);
+    const int64_t of_outcome[] = {step->intent.seq, reader->meta.head_seq};
     if (result == 0)
-        result = read_outcome(reader, &visit, err);
+        result =
+            kept_run(reader, READER_OUTCOME, of_outcome, ARRAY_SIZE(of_outcome), visit_outcome, &visit, err);
+    const int64_t of_unknowns[] = {step->intent.operation, step->intent.seq, reader->meta.head_seq};
     if (result == 0 && (!step->has_outcome || step->outcome.attempt == 0))
-        result = read_unknowns(reader, &visit, err);
+        result = kept_run(reader, READER_UNKNOWNS, of_unknowns, ARRAY_SIZE(of_unknowns), visit_unknowns,
+                          &visit, err);
     if (result < 0)
         return result;
     CLEANUP_FREE char *key = journal_step_key(nonce, step->intent.seq, step->intent.detail);
@@ -137,31 +124,18 @@ static int complete(struct journal_reader *reader, struct arena *arena, struct j
     return 0;
 }
 
-/* Call this in the transaction that read the page, which it ends. The caller frees *ret. */
-static int complete_page(struct journal_reader *reader, struct page *page, struct journal_step_record **ret,
-                         struct error **err)
+/* Call this in the transaction that read the page. It ends that before the callbacks run, so that a slow one
+ * cannot block the writer's checkpoints. */
+static int hand_out(struct journal_reader *reader, struct page *page, journal_step_each *each, void *context,
+                    bool *ret_more, struct error **err)
 {
-    struct journal_step_record *steps = xcalloc(page->count + 1, sizeof(*steps));
+    CLEANUP_FREE struct journal_step_record *steps = xcalloc(page->count + 1, sizeof(*steps));
     int result = 0;
     for (size_t i = 0; result == 0 && i < page->count; i++) {
         steps[i].intent = page->entries[i];
         result = complete(reader, &page->arena, &steps[i], err);
     }
     reader_end(reader);
-    if (result == 0)
-        *ret = steps;
-    else
-        free(steps);
-    return result;
-}
-
-/* The callbacks run after the transaction has ended, so that a slow one cannot block the writer's
- * checkpoints. */
-static int hand_out(struct journal_reader *reader, struct page *page, journal_step_each *each, void *context,
-                    bool *ret_more, struct error **err)
-{
-    CLEANUP_FREE struct journal_step_record *steps = NULL;
-    int result = complete_page(reader, page, &steps, err);
     bool more = result == 0 && page->count > 0;
     for (size_t i = 0; more && i < page->count; i++)
         more = each(context, &steps[i]);
@@ -179,6 +153,7 @@ int journal_read_steps(struct journal_reader *reader, const struct journal_step_
         .since_us = filter->since_us,
         .until_us = filter->until_us,
         .kinds = JOURNAL_KIND_BIT(JOURNAL_INTENT),
+        .action = filter->action,
         .object = filter->object,
         .namespace = filter->namespace,
         .name = filter->name,
@@ -188,8 +163,6 @@ int journal_read_steps(struct journal_reader *reader, const struct journal_step_
     struct page page = {0};
     bool more = true;
     int result = entry_cursor_begin(reader, &entries, &cursor, err);
-    if (result == 0)
-        cursor.filter.action = filter->action;
     while (result == 0 && more) {
         result = reader_begin(reader, err);
         if (result == 0)
@@ -211,9 +184,7 @@ static int read_open_page(struct journal_reader *reader, int64_t after, struct p
     query_add_number(&query, " WHERE o.step > ", after);
     query_add_number(&query, " AND o.step <= ", reader->meta.head_seq);
     query_add_number(&query, " ORDER BY o.step LIMIT ", READER_PAGE_ROWS);
-    int result = query_run(reader, &query, page_visit, page, err);
-    query_done(&query);
-    return result;
+    return query_run(reader, &query, page_visit, page, err);
 }
 
 int journal_read_open_steps(struct journal_reader *reader, journal_step_each *each, void *context,

@@ -29,14 +29,11 @@ static bool visit_end(void *context, sqlite3_stmt *statement)
     struct journal_entry end;
     if (!row_read(statement, 0, &end) || reader_detail_number(end.detail, "wait") != wait->begin.seq)
         return true;
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (json_parse(end.detail, strlen(end.detail), &detail, NULL) < 0)
-        detail = NULL;
+    CLEANUP_JSON cJSON *detail = row_parse_detail(end.detail);
     wait->has_end = true;
-    wait->end = page_copy(visit->arena, &end);
+    wait->end = row_copy(visit->arena, &end);
     wait->spent_us = json_int64_or(detail, "spent_us", 0);
-    const char *outcome = json_str(detail, "outcome");
-    wait->outcome = arena_copy_text(visit->arena, outcome ? outcome : "");
+    wait->outcome = arena_copy_text(visit->arena, json_str(detail, "outcome") ?: "");
     return false;
 }
 
@@ -59,32 +56,19 @@ static int complete(struct journal_reader *reader, struct arena *arena, struct j
     return result < 0 || visit.is_open ? result : read_end(reader, &visit, err);
 }
 
-/* Call this in the transaction that read the page, which it ends. The caller frees *ret. */
-static int complete_page(struct journal_reader *reader, struct page *page, struct journal_wait_record **ret,
-                         struct error **err)
+/* Call this in the transaction that read the page. It ends that before the callbacks run, so that a slow one
+ * cannot block the writer's checkpoints. */
+static int hand_out(struct journal_reader *reader, struct page *page,
+                    const struct journal_wait_filter *filter, journal_wait_each *each, void *context,
+                    int64_t *left, bool *ret_more, struct error **err)
 {
-    struct journal_wait_record *waits = xcalloc(page->count + 1, sizeof(*waits));
+    CLEANUP_FREE struct journal_wait_record *waits = xcalloc(page->count + 1, sizeof(*waits));
     int result = 0;
     for (size_t i = 0; result == 0 && i < page->count; i++) {
         waits[i].begin = page->entries[i];
         result = complete(reader, &page->arena, &waits[i], err);
     }
     reader_end(reader);
-    if (result == 0)
-        *ret = waits;
-    else
-        free(waits);
-    return result;
-}
-
-/* The callbacks run after the transaction has ended, so that a slow one cannot block the writer's
- * checkpoints. */
-static int hand_out(struct journal_reader *reader, struct page *page,
-                    const struct journal_wait_filter *filter, journal_wait_each *each, void *context,
-                    int64_t *left, bool *ret_more, struct error **err)
-{
-    CLEANUP_FREE struct journal_wait_record *waits = NULL;
-    int result = complete_page(reader, page, &waits, err);
     bool more = result == 0 && page->count > 0;
     for (size_t i = 0; more && i < page->count; i++) {
         if (filter->open_only && waits[i].has_end)

@@ -59,24 +59,14 @@ static void thing_free(struct open_thing *thing)
     free(thing);
 }
 
-static void clear(struct open_thing **things)
-{
-    struct open_thing *thing = NULL;
-    struct open_thing *next = NULL;
-    HASH_ITER (hh, *things, thing, next) {
-        HASH_DEL(*things, thing);
-        thing_free(thing);
-    }
-}
-
 void recomputed_free(struct recomputed *recomputed)
 {
     if (!recomputed)
         return;
-    clear(&recomputed->steps);
-    clear(&recomputed->operations);
-    clear(&recomputed->waits);
-    clear(&recomputed->ended);
+    FREE_TABLE(recomputed->steps, thing_free);
+    FREE_TABLE(recomputed->operations, thing_free);
+    FREE_TABLE(recomputed->waits, thing_free);
+    FREE_TABLE(recomputed->ended, thing_free);
     free(recomputed);
 }
 
@@ -91,10 +81,10 @@ static struct open_thing *add(struct open_thing **things, const struct journal_e
 {
     struct open_thing *thing = xcalloc(1, sizeof(*thing));
     thing->seq = entry->seq;
-    thing->kind = xstrdup(entry->action ? entry->action : "");
-    thing->object = xstrdup(entry->object ? entry->object : "");
-    thing->namespace = xstrdup(entry->namespace ? entry->namespace : "");
-    thing->name = xstrdup(entry->name ? entry->name : "");
+    thing->kind = xstrdup(entry->action ?: "");
+    thing->object = xstrdup(entry->object ?: "");
+    thing->namespace = xstrdup(entry->namespace ?: "");
+    thing->name = xstrdup(entry->name ?: "");
     HASH_ADD(hh, *things, seq, sizeof(thing->seq), thing);
     return thing;
 }
@@ -103,14 +93,6 @@ static void drop(struct open_thing **things, struct open_thing *thing)
 {
     HASH_DEL(*things, thing);
     thing_free(thing);
-}
-
-/* --- details ---------------------------------------------------------------------------------- */
-
-static char *text_or_empty(const cJSON *tree, const char *key)
-{
-    const char *text = json_str(tree, key);
-    return xstrdup(text ? text : "");
 }
 
 /* --- one row more ----------------------------------------------------------------------------- */
@@ -133,12 +115,10 @@ static void check_operation(struct verifier *verifier, const struct journal_entr
 
 static void begin_operation(struct verifier *verifier, const struct journal_entry *entry)
 {
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (entry->detail && json_parse(entry->detail, strlen(entry->detail), &detail, NULL) < 0)
-        detail = NULL;
+    CLEANUP_JSON cJSON *detail = row_parse_detail(entry->detail);
     struct open_thing *operation = add(&verifier->recomputed->operations, entry);
-    operation->come_from = text_or_empty(detail, "from");
-    operation->go_to = text_or_empty(detail, "to");
+    operation->come_from = xstrdup(json_str(detail, "from") ?: "");
+    operation->go_to = xstrdup(json_str(detail, "to") ?: "");
     operation->begun_us = entry->at_us;
     verifier->recomputed->operation_count++;
 }
@@ -154,7 +134,7 @@ static void end_operation(struct verifier *verifier, const struct journal_entry 
         return;
     }
     HASH_DEL(recomputed->operations, operation);
-    operation->outcome = xstrdup(entry->action ? entry->action : "");
+    operation->outcome = xstrdup(entry->action ?: "");
     operation->ended_us = entry->at_us;
     HASH_ADD(hh, recomputed->ended, seq, sizeof(operation->seq), operation);
 }
@@ -254,9 +234,7 @@ static void move_wait(struct verifier *verifier, const struct journal_entry *ent
 static void begin_run(struct verifier *verifier, const struct journal_entry *entry)
 {
     int64_t gap_us = verifier->run ? MAX((int64_t)0, entry->at_us - verifier->at_us) : 0;
-    struct open_thing *wait = NULL;
-    struct open_thing *next = NULL;
-    HASH_ITER (hh, verifier->recomputed->waits, wait, next) {
+    for (struct open_thing *wait = verifier->recomputed->waits; wait; wait = wait->hh.next) {
         if (wait->held)
             continue;
         wait->spent_us += verifier->mono_us - wait->since_us + gap_us;
@@ -342,8 +320,7 @@ static void visit_operation(void *context, sqlite3_stmt *statement)
 {
     struct row_visit *visit = context;
     int64_t seq = sqlite3_column_int64(statement, 0);
-    const struct open_thing *operation =
-        visit->thing ? visit->thing : find(visit->verifier->recomputed->operations, seq);
+    const struct open_thing *operation = visit->thing ?: find(visit->verifier->recomputed->operations, seq);
     visit->rows++;
     if (!operation || !same_operation(statement, operation))
         verify_find(visit->verifier, seq,
@@ -356,20 +333,6 @@ static bool visit_ended(void *context, sqlite3_stmt *statement)
     return true;
 }
 
-static void visit_number(void *context, sqlite3_stmt *statement)
-{
-    *(int64_t *)context = sqlite3_column_int64(statement, 0);
-}
-
-static int read_number(struct verifier *verifier, const char *sql, int64_t *ret, struct error **err)
-{
-    struct query query = QUERY_INIT;
-    query_add(&query, sql);
-    int result = query_run(verifier->reader, &query, visit_number, ret, err);
-    query_done(&query);
-    return result;
-}
-
 static int check_one_ended(struct verifier *verifier, const struct open_thing *operation, struct error **err)
 {
     struct row_visit visit = {.verifier = verifier, .thing = operation};
@@ -379,7 +342,8 @@ static int check_one_ended(struct verifier *verifier, const struct open_thing *o
     /* The operation has no row. That is no finding if retention has removed it since its entries were
      * read. */
     int64_t pruned_seq = 0;
-    result = read_number(verifier, "SELECT pruned_seq FROM meta", &pruned_seq, err);
+    result =
+        query_run_sql(verifier->reader, "SELECT pruned_seq FROM meta", query_visit_number, &pruned_seq, err);
     if (result == 0 && operation->seq > pruned_seq)
         verify_find(verifier, operation->seq, "operation %lld is missing from the list of operations",
                     (long long)operation->seq);
@@ -388,14 +352,11 @@ static int check_one_ended(struct verifier *verifier, const struct open_thing *o
 
 int recomputed_check_ended(struct verifier *verifier, struct error **err)
 {
-    struct open_thing *operation = NULL;
-    struct open_thing *next = NULL;
     int result = 0;
-    HASH_ITER (hh, verifier->recomputed->ended, operation, next) {
-        if (result == 0)
-            result = check_one_ended(verifier, operation, err);
-        drop(&verifier->recomputed->ended, operation);
-    }
+    for (const struct open_thing *each = verifier->recomputed->ended; result == 0 && each;
+         each = each->hh.next)
+        result = check_one_ended(verifier, each, err);
+    FREE_TABLE(verifier->recomputed->ended, thing_free);
     return result;
 }
 
@@ -436,10 +397,7 @@ static int check_table(struct verifier *verifier, const char *sql, query_visit *
                        const char *what, struct error **err)
 {
     struct row_visit visit = {.verifier = verifier};
-    struct query query = QUERY_INIT;
-    query_add(&query, sql);
-    int result = query_run(verifier->reader, &query, visit_row, &visit, err);
-    query_done(&query);
+    int result = query_run_sql(verifier->reader, sql, visit_row, &visit, err);
     if (result == 0 && visit.rows != (int64_t)expected)
         verify_find(verifier, 0, "the list of %s has %lld rows, but the entries imply %u", what,
                     (long long)visit.rows, expected);
@@ -463,8 +421,9 @@ int recomputed_check_open(struct verifier *verifier, struct error **err)
             visit_wait, HASH_COUNT(recomputed->waits), "open waits", err);
     int64_t count = 0;
     if (result == 0)
-        result = read_number(
-            verifier, "SELECT count(*) FROM operation WHERE id > (SELECT pruned_seq FROM meta)", &count, err);
+        result = query_run_sql(verifier->reader,
+                               "SELECT count(*) FROM operation WHERE id > (SELECT pruned_seq FROM meta)",
+                               query_visit_number, &count, err);
     if (result == 0 && count != recomputed->operation_count)
         verify_find(verifier, 0, "the list of operations has %lld rows, but the entries imply %lld",
                     (long long)count, (long long)recomputed->operation_count);

@@ -35,6 +35,13 @@ static bool collect(struct schema_item **items, sqlite3_stmt *statement)
     return true;
 }
 
+static void free_item(struct schema_item *item)
+{
+    free(item->name);
+    free(item->sql);
+    free(item);
+}
+
 /* What the migrations up to this version make. A SQLite result code. */
 static int expected_schema(int user_version, struct schema_item **ret)
 {
@@ -62,25 +69,12 @@ static void visit_item(void *context, sqlite3_stmt *statement)
     if (name)
         HASH_FIND_STR(visit->expected, name, item);
     if (!item)
-        verify_find(visit->verifier, 0, "the schema has an unexpected object: %.100s", name ? name : "?");
+        verify_find(visit->verifier, 0, "the schema has an unexpected object: %.100s", name ?: "?");
     else if (!str_equal(item->sql, sql))
         verify_find(visit->verifier, 0, "the schema was changed: %s has an unexpected definition",
                     item->name);
     if (item)
         item->found = true;
-}
-
-static int compare_schema(struct verifier *verifier, struct schema_visit *visit, int version,
-                          struct error **err)
-{
-    int code = expected_schema(version, &visit->expected);
-    if (code != SQLITE_OK)
-        return error_set(err, ERROR_FAILED, "cannot build the reference schema: %s", sqlite3_errstr(code));
-    struct query query = QUERY_INIT;
-    query_add(&query, schema_query);
-    int result = query_run(verifier->reader, &query, visit_item, visit, err);
-    query_done(&query);
-    return result;
 }
 
 int verify_schema(struct verifier *verifier, struct error **err)
@@ -92,17 +86,14 @@ int verify_schema(struct verifier *verifier, struct error **err)
                       version);
         return 0;
     }
-    int result = compare_schema(verifier, &visit, version, err);
-    struct schema_item *item = NULL;
-    struct schema_item *next = NULL;
-    HASH_ITER (hh, visit.expected, item, next) {
-        if (result == 0 && !item->found)
+    int code = expected_schema(version, &visit.expected);
+    int result = code == SQLITE_OK ? query_run_sql(verifier->reader, schema_query, visit_item, &visit, err)
+                                   : error_set(err, ERROR_FAILED, "cannot build the reference schema: %s",
+                                               sqlite3_errstr(code));
+    for (const struct schema_item *item = visit.expected; result == 0 && item; item = item->hh.next)
+        if (!item->found)
             verify_find(verifier, 0, "the schema was changed: %s is missing", item->name);
-        HASH_DEL(visit.expected, item);
-        free(item->name);
-        free(item->sql);
-        free(item);
-    }
+    FREE_TABLE(visit.expected, free_item);
     return result;
 }
 
@@ -111,16 +102,12 @@ static void visit_integrity(void *context, sqlite3_stmt *statement)
     struct verifier *verifier = context;
     const char *text = (const char *)sqlite3_column_text(statement, 0);
     if (!str_equal(text, "ok"))
-        verify_find(verifier, 0, "SQLite's integrity check: %s", text ? text : "?");
+        verify_find(verifier, 0, "SQLite's integrity check: %s", text ?: "?");
 }
 
 int verify_integrity(struct verifier *verifier, struct error **err)
 {
     if (verifier->options->progress)
         verifier->options->progress(verifier->options->context, "SQLite's integrity check", 0, 0);
-    struct query query = QUERY_INIT;
-    query_add(&query, "PRAGMA integrity_check(100)");
-    int result = query_run(verifier->reader, &query, visit_integrity, verifier, err);
-    query_done(&query);
-    return result;
+    return query_run_sql(verifier->reader, "PRAGMA integrity_check(100)", visit_integrity, verifier, err);
 }

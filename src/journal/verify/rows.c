@@ -66,9 +66,7 @@ static void check_run(struct verifier *verifier, const struct journal_entry *ent
 
 static void note_pruned(struct verifier *verifier, const struct journal_entry *entry)
 {
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (entry->detail && json_parse(entry->detail, strlen(entry->detail), &detail, NULL) < 0)
-        detail = NULL;
+    CLEANUP_JSON cJSON *detail = row_parse_detail(entry->detail);
     verifier->pruned_entry = entry->seq;
     verifier->pruned_through = json_int64_or(detail, "through", 0);
     str_replace(&verifier->pruned_hash, json_str(detail, "hash"));
@@ -98,7 +96,7 @@ static void visit_row(void *context, sqlite3_stmt *statement)
     if (entry.seq != verifier->position + 1) {
         /* A gap at the start of a chunk may come from retention, which runs meanwhile. verify_rows() checks
          * that, and the pass then starts again without this finding. */
-        chunk->gap_at_start = chunk->gap_at_start || chunk->rows == 0;
+        chunk->gap_at_start |= chunk->rows == 0;
         verify_find(verifier, entry.seq, "entries %lld to %lld are missing",
                     (long long)verifier->position + 1, (long long)entry.seq - 1);
     }
@@ -148,8 +146,7 @@ static void visit_body(void *context, sqlite3_stmt *statement)
     verifier->result->bodies++;
     bool sized = salt && sqlite3_column_bytes(statement, 1) == CHAIN_SALT_SIZE;
     if (sized)
-        chain_digest(verifier->chain, salt, bytes ? bytes : "", (size_t)sqlite3_column_bytes(statement, 2),
-                     digest);
+        chain_digest(verifier->chain, salt, bytes ?: "", (size_t)sqlite3_column_bytes(statement, 2), digest);
     if (!sized || memcmp(digest, commitment->digest, SHA256_SIZE) != 0)
         verify_find(verifier, step, "the body of step %lld does not match the digest in its intent",
                     (long long)step);
@@ -162,9 +159,7 @@ static int check_bodies(struct chunk *chunk, int64_t after, struct error **err)
     query_add_number(&query, "SELECT step, salt, bytes FROM body WHERE step > ", after);
     query_add_number(&query, " AND step <= ", chunk->verifier->position);
     query_add(&query, " ORDER BY step");
-    int result = query_run(chunk->verifier->reader, &query, visit_body, &visit, err);
-    query_done(&query);
-    return result;
+    return query_run(chunk->verifier->reader, &query, visit_body, &visit, err);
 }
 
 /* --- chunks ----------------------------------------------------------------------------------- */
@@ -178,7 +173,6 @@ static int check_chunk(struct chunk *chunk, int64_t through, struct error **err)
     query_add_number(&query, " AND seq <= ", through);
     query_add_number(&query, " ORDER BY seq LIMIT ", CHUNK_ROWS);
     int result = query_run(verifier->reader, &query, visit_row, chunk, err);
-    query_done(&query);
     if (result == 0)
         result = check_bodies(chunk, after, err);
     if (result == 0)
@@ -186,19 +180,12 @@ static int check_chunk(struct chunk *chunk, int64_t through, struct error **err)
     return result;
 }
 
-static void visit_number(void *context, sqlite3_stmt *statement)
-{
-    *(int64_t *)context = sqlite3_column_int64(statement, 0);
-}
-
 /* Did retention remove rows that we were about to read? */
 static int was_pruned(struct verifier *verifier, bool *ret, struct error **err)
 {
     int64_t pruned_seq = 0;
-    struct query query = QUERY_INIT;
-    query_add(&query, "SELECT pruned_seq FROM meta");
-    int result = query_run(verifier->reader, &query, visit_number, &pruned_seq, err);
-    query_done(&query);
+    int result =
+        query_run_sql(verifier->reader, "SELECT pruned_seq FROM meta", query_visit_number, &pruned_seq, err);
     if (result == 0)
         *ret = pruned_seq > verifier->begins_after;
     return result;

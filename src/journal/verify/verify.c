@@ -4,16 +4,9 @@
 #include "journal/journal.h"
 #include "journal/verify/internal.h"
 
-#include "base/time_text.h"
-
 enum { RESTARTS_MAX = 5, CATCH_UP_MAX = 100, CATCH_UP_ROWS = 4096 };
 
 /* --- findings --------------------------------------------------------------------------------- */
-
-static void add(struct journal_finding **list, size_t *count, int64_t seq, char *text)
-{
-    APPEND(*list, *count, (struct journal_finding){.seq = seq, .text = text});
-}
 
 void verify_find(struct verifier *verifier, int64_t seq, const char *format, ...)
 {
@@ -22,19 +15,21 @@ void verify_find(struct verifier *verifier, int64_t seq, const char *format, ...
         result->findings_left_out++;
         return;
     }
-    add(&result->findings, &result->finding_count, seq, FORMAT_ARGUMENTS(format));
+    APPEND(result->findings, result->finding_count,
+           (struct journal_finding){.seq = seq, .text = FORMAT_ARGUMENTS(format)});
 }
 
 void verify_remark(struct verifier *verifier, int64_t seq, const char *format, ...)
 {
     struct journal_verify_result *result = verifier->result;
-    add(&result->remarks, &result->remark_count, seq, FORMAT_ARGUMENTS(format));
+    APPEND(result->remarks, result->remark_count,
+           (struct journal_finding){.seq = seq, .text = FORMAT_ARGUMENTS(format)});
 }
 
 static void free_list(struct journal_finding **list, size_t *count)
 {
-    for (size_t i = 0; i < *count; i++)
-        free((*list)[i].text);
+    EACH (finding, *list, *count)
+        free(finding->text);
     free(STEAL(*list));
     *count = 0;
 }

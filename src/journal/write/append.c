@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/utf8.h"
+#include "journal/row.h"
 #include "journal/write/internal.h"
 
 #include "base/time_text.h"
@@ -142,9 +143,8 @@ void journal_append_checkpoint(struct journal *journal)
 
 cJSON *detail_parse(const char *text)
 {
-    CLEANUP_JSON cJSON *detail = NULL;
-    bool is_object = text && json_parse(text, strlen(text), &detail, NULL) == 0 && cJSON_IsObject(detail);
-    return is_object ? STEAL(detail) : json_new_object();
+    CLEANUP_JSON cJSON *detail = row_parse_detail(text);
+    return cJSON_IsObject(detail) ? STEAL(detail) : json_new_object();
 }
 
 static void open_operation(struct journal *journal, struct batch_row *row)
@@ -152,10 +152,8 @@ static void open_operation(struct journal *journal, struct batch_row *row)
     const struct journal_entry *entry = &row->entry;
     CLEANUP_JSON cJSON *detail = detail_parse(entry->detail);
     int64_t begun_us = json_int64_or(detail, JOURNAL_DETAIL_FIRST_BEGUN_US, entry->at_us);
-    const char *from = json_str(detail, JOURNAL_DETAIL_FROM);
-    const char *to = json_str(detail, JOURNAL_DETAIL_TO);
-    row->effect.come_from = batch_copy_text(journal->pending, from ? from : "");
-    row->effect.go_to = batch_copy_text(journal->pending, to ? to : "");
+    row->effect.come_from = batch_copy_text(journal->pending, json_str(detail, JOURNAL_DETAIL_FROM) ?: "");
+    row->effect.go_to = batch_copy_text(journal->pending, json_str(detail, JOURNAL_DETAIL_TO) ?: "");
     open_set_add_operation(journal->open, &(struct journal_open_operation){
                                               .seq = entry->seq,
                                               .action = entry->action,

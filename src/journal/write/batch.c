@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "journal/write/batch.h"
 
-#include "journal/arena.h"
+#include "journal/row.h"
 
 enum { ROWS_AT_FIRST = 16 };
 
@@ -71,19 +71,8 @@ struct batch_row *batch_add(struct batch *batch, const struct journal_entry *ent
 {
     make_room(batch, 1);
     struct batch_row *row = &batch->rows[batch->count++];
-    *row = (struct batch_row){.entry = *entry};
-    struct journal_entry *copy = &row->entry;
-    copy->action = batch_copy_text(batch, entry->action);
-    copy->object = batch_copy_text(batch, entry->object);
-    copy->namespace = batch_copy_text(batch, entry->namespace);
-    copy->name = batch_copy_text(batch, entry->name);
-    copy->uid = batch_copy_text(batch, entry->uid);
-    copy->version = batch_copy_text(batch, entry->version);
-    copy->audit_id = batch_copy_text(batch, entry->audit_id);
-    copy->digest = batch_copy(batch, entry->digest, SHA256_SIZE);
-    copy->reason = batch_copy_text(batch, entry->reason);
-    copy->detail = batch_copy_text(batch, entry->detail);
-    copy->hash = NULL;
+    *row = (struct batch_row){.entry = row_copy(&batch->arena, entry)};
+    row->entry.hash = NULL;
     return row;
 }
 

@@ -17,7 +17,7 @@ static void take_row(sqlite3_stmt *statement, struct stored_intent *intent)
     if (sqlite3_column_type(statement, 2) != SQLITE_NULL) {
         const void *bytes = sqlite3_column_blob(statement, 2);
         intent->body_length = (size_t)sqlite3_column_bytes(statement, 2);
-        intent->body = xmemdup0(bytes ? bytes : "", intent->body_length);
+        intent->body = xmemdup0(bytes ?: "", intent->body_length);
     }
     intent->reason = xstrdup_or_null((const char *)sqlite3_column_text(statement, 3));
     intent->audit_id = xstrdup_or_null((const char *)sqlite3_column_text(statement, 4));

@@ -16,8 +16,7 @@ void journal_on_step_carried(struct journal *journal, journal_step_carried *carr
 
 void journal_on_pruning(struct journal *journal, journal_pruning *pruning, void *context)
 {
-    for (size_t i = 0; i < PRUNING_LISTENERS_MAX; i++) {
-        struct pruning_listener *listener = &journal->retention.listeners[i];
+    EACH_MUTABLE (listener, journal->retention.listeners, PRUNING_LISTENERS_MAX) {
         if (pruning ? !listener->pruning : listener->context == context) {
             *listener = (struct pruning_listener){pruning, pruning ? context : NULL};
             return;
@@ -177,13 +176,13 @@ static void carry_operation(struct journal *journal, const struct journal_open_o
                                                                    .detail = detail});
     struct members steps = {.operation = seq};
     open_set_each_step(journal->open, collect_step, &steps);
-    for (size_t i = 0; i < steps.count; i++)
-        carry_step(journal, steps.items[i], copy);
+    EACH (step, steps.items, steps.count)
+        carry_step(journal, *step, copy);
     free(steps.items);
     struct members waits = {.operation = seq};
     open_set_each_wait(journal->open, collect_wait, &waits);
-    for (size_t i = 0; i < waits.count; i++)
-        wait_carry(journal, waits.items[i], copy);
+    EACH (wait, waits.items, waits.count)
+        wait_carry(journal, *wait, copy);
     free(waits.items);
 }
 

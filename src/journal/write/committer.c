@@ -499,8 +499,8 @@ void committer_stop(struct journal *journal)
         &journal->soon,   &journal->slow,         &journal->retry,           &journal->wake,
         &journal->probe,  &journal->health_timer, &journal->retention.timer, &journal->notes_timer,
         &journal->reclaim};
-    for (size_t i = 0; i < ARRAY_SIZE(timers); i++)
-        env_timer_cancel(journal->env, timers[i]);
+    EACH (timer, timers, ARRAY_SIZE(timers))
+        env_timer_cancel(journal->env, *timer);
     bool committing = hand_is_out(journal->hand) && journal->commit_job.batch;
     bool finished = hand_take_back(journal->hand);
     if (finished && committing && journal->commit_job.result == 0)

@@ -4,14 +4,9 @@
  * recomputes them from the entries alone, so the two must change together. */
 #include "journal/write/store.h"
 
-static const char *or_empty(const char *text)
-{
-    return text ? text : "";
-}
-
 static void bind_text(sqlite3_stmt *statement, int parameter, const char *text)
 {
-    ENSURE(sqlite3_bind_text(statement, parameter, or_empty(text), -1, SQLITE_STATIC) == SQLITE_OK);
+    ENSURE(sqlite3_bind_text(statement, parameter, text ?: "", -1, SQLITE_STATIC) == SQLITE_OK);
 }
 
 /* Three parameters, beginning with first: what the entry is about. */

@@ -2,7 +2,6 @@
  *
  * The newest durable entry as it is published, and what a published one says about this file (README.md,
  * "The published head"). */
-#include "journal/failure.h"
 #include "journal/verify.h"
 #include "journal/write/internal.h"
 

@@ -2,6 +2,7 @@
  *
  * Looks steps up by their keys on the worker, a few at a time between commits: each by an index, so that the
  * history's length does not matter. */
+#include "journal/row.h"
 #include "journal/write/internal.h"
 
 /* Commits go before lookups. So that a busy journal does not postpone a lookup forever, it runs after this
@@ -24,17 +25,12 @@ static bool is_nonce_of(struct store *store, int64_t run, uint64_t wanted)
 {
     sqlite3_stmt *statement = store->statements[STORE_LOOK_NONCE];
     sqlite3_bind_int64(statement, 1, run);
-    bool is_it = false;
-    if (sqlite3_step(statement) == SQLITE_ROW) {
-        const char *detail = (const char *)sqlite3_column_text(statement, 0);
-        CLEANUP_JSON cJSON *tree = NULL;
-        if (detail && json_parse(detail, strlen(detail), &tree, NULL) == 0) {
-            const char *nonce = json_str(tree, "nonce");
-            is_it = nonce && strtoull(nonce, NULL, 16) == wanted;
-        }
-    }
+    CLEANUP_JSON cJSON *detail = NULL;
+    if (sqlite3_step(statement) == SQLITE_ROW)
+        detail = row_parse_detail((const char *)sqlite3_column_text(statement, 0));
     sqlite3_reset(statement);
-    return is_it;
+    const char *nonce = json_str(detail, "nonce");
+    return nonce && strtoull(nonce, NULL, 16) == wanted;
 }
 
 /* The step has an outcome other than `applied`, so an object that shows its key may have got a late write.

@@ -45,21 +45,16 @@ static const char *keep(struct item *item, const char *text)
 {
     if (!text)
         return NULL;
-    size_t size = strlen(text) + 1;
-    memcpy(item->at, text, size);
     const char *kept = item->at;
-    item->at += size;
+    item->at = stpcpy(item->at, text) + 1;
     return kept;
 }
 
 static size_t fill_key(char *key, const char *const parts[KEY_PARTS])
 {
     char *at = key;
-    for (int i = 0; i < KEY_PARTS; i++) {
-        size_t size = strlen(parts[i]) + 1;
-        memcpy(at, parts[i], size);
-        at += size;
-    }
+    EACH (part, parts, KEY_PARTS)
+        at = stpcpy(at, *part) + 1;
     return (size_t)(at - key);
 }
 
@@ -71,16 +66,10 @@ static size_t key_size(const char *const parts[KEY_PARTS])
     return size;
 }
 
-static const char *or_empty(const char *text)
-{
-    return text ? text : "";
-}
-
 static struct item *find_on(const struct table *table, const char *action, const char *object,
                             const char *namespace, const char *name)
 {
-    const char *const parts[KEY_PARTS] = {or_empty(action), or_empty(object), or_empty(namespace),
-                                          or_empty(name)};
+    const char *const parts[KEY_PARTS] = {action ?: "", object ?: "", namespace ?: "", name ?: ""};
     size_t size = key_size(parts);
     char small[512];
     char *key = size <= sizeof(small) ? small : xmalloc(size);
@@ -102,8 +91,7 @@ static struct item *find(const struct table *table, int64_t seq)
 static struct item *add(struct table *table, int64_t seq, size_t text_size, const char *action,
                         const char *object, const char *namespace, const char *name)
 {
-    const char *const parts[KEY_PARTS] = {or_empty(action), or_empty(object), or_empty(namespace),
-                                          or_empty(name)};
+    const char *const parts[KEY_PARTS] = {action ?: "", object ?: "", namespace ?: "", name ?: ""};
     PRE(seq > 0);
     PRE(!find(table, seq) && !find_on(table, action, object, namespace, name));
     size_t size = key_size(parts);
@@ -128,10 +116,8 @@ static void remove_item(struct table *table, int64_t seq)
 
 static void clear(struct table *table)
 {
-    struct item *item = NULL;
-    struct item *next = NULL;
-    HASH_ITER (by_seq, table->by_seq, item, next)
-        remove_item(table, item->seq);
+    while (table->by_seq)
+        remove_item(table, table->by_seq->seq);
 }
 
 struct open_set *open_set_make(void)
@@ -307,12 +293,10 @@ struct open_wait *open_set_wait_on(const struct open_set *set, const char *actio
 
 struct open_wait *open_set_wait_of(const struct open_set *set, const char *action, int64_t operation)
 {
-    struct item *item = NULL;
-    struct item *next = NULL;
-    HASH_ITER (by_seq, set->waits.by_seq, item, next)
-        if (item->wait.operation == operation && strcmp(item->wait.action, action) == 0)
-            return &item->wait;
-    return NULL;
+    struct item *item = set->waits.by_seq;
+    while (item && (item->wait.operation != operation || strcmp(item->wait.action, action) != 0))
+        item = item->by_seq.next;
+    return item ? &item->wait : NULL;
 }
 
 void open_set_remove_wait(struct open_set *set, int64_t seq)
@@ -344,8 +328,8 @@ int64_t open_set_lowest(const struct open_set *set)
     int64_t lowest = INT64_MAX;
     const struct table *const tables[] = {&set->steps, &set->operations, &set->waits};
     /* Seqs only rise and the tables keep the order of adding: the first is the lowest. */
-    for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
-        if (tables[i]->by_seq && tables[i]->by_seq->seq < lowest)
-            lowest = tables[i]->by_seq->seq;
+    EACH (table, tables, ARRAY_SIZE(tables))
+        if ((*table)->by_seq)
+            lowest = MIN(lowest, (*table)->by_seq->seq);
     return lowest;
 }

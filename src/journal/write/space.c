@@ -11,7 +11,8 @@
 /* The WAL between two checkpoints, and half as much again for the commit that ends it. */
 enum { WAL_BYTES_NEEDED = STORE_CHECKPOINT_PAGES * STORE_FRAME_BYTES / 2 * 3 };
 
-static int64_t size_of(const char *path)
+/* stat() only: an open() and close() would drop SQLite's locks. */
+int64_t space_file_bytes(const char *path)
 {
     struct stat status;
     return stat(path, &status) == 0 ? (int64_t)status.st_size : 0;
@@ -21,7 +22,7 @@ static int64_t room_for_wal(const struct place *place)
 {
     struct statvfs disk;
     int64_t available = statvfs(place->folder, &disk) == 0 ? (int64_t)(disk.f_bavail * disk.f_frsize) : 0;
-    return available + size_of(place->wal_path);
+    return available + space_file_bytes(place->wal_path);
 }
 
 int space_allocate_pages(struct store *store)
@@ -66,7 +67,7 @@ int64_t space_limit_bytes(struct store *store, int64_t configured_bytes)
 
 bool space_is_free_inside(struct store *store, int64_t limit_bytes)
 {
-    int64_t file_bytes = size_of(store->place->path);
+    int64_t file_bytes = space_file_bytes(store->place->path);
     int64_t used_bytes = 0;
     return limit_bytes > 0 && file_bytes > limit_bytes && store_used_bytes(store, &used_bytes, NULL) == 0 &&
            file_bytes - used_bytes >= 2LL * BALLAST_BYTES && room_for_wal(store->place) >= WAL_BYTES_NEEDED;

@@ -7,6 +7,8 @@
 
 #include "journal/write/store.h"
 
+/* 0 if the file is missing. */
+int64_t space_file_bytes(const char *path);
 /* Grows the file to the size that a complete checkpoint will need, with the open transaction if there is one.
  * Returns a SQLite result code. */
 int space_allocate_pages(struct store *store);

@@ -193,7 +193,7 @@ bool journal_wait_has_spent(const struct journal *journal, int64_t seq, int64_t 
 const char *journal_operation_failure(const struct journal *journal, int64_t operation)
 {
     const struct open_wait *failed = open_set_wait_of(journal->open, JOURNAL_WAIT_FAILED, operation);
-    return !failed ? NULL : failed->reason ? failed->reason : "";
+    return failed ? failed->reason ?: "" : NULL;
 }
 
 struct wait_visit {
