@@ -22,8 +22,8 @@ struct reading {
 };
 
 /* A leader that loses its Lease cannot end its waits, and drops them only when it starts again. They were
- * over once the next leader took the operation. */
-bool wait_end_at_takeover(struct journal_wait_record *wait, int64_t taken_over_us)
+ * over once the next leader took the operation (0: none did). Returns whether that ended the wait. */
+static bool wait_end_at_takeover(struct journal_wait_record *wait, int64_t taken_over_us)
 {
     if (taken_over_us < wait->begin.at_us ||
         (wait->has_end && (!str_equal(wait->outcome, "dropped") || wait->end.at_us < taken_over_us)))
@@ -69,8 +69,7 @@ static bool keep_wait(void *context, const struct journal_wait_record *stored)
 int activities_compare(const void *a, const void *b)
 {
     const struct activity *left = a, *right = b;
-    int order = COMPARE(left->begin->at_us, right->begin->at_us);
-    return order ? order : COMPARE(left->begin->seq, right->begin->seq);
+    return COMPARE(left->begin->at_us, right->begin->at_us) ?: COMPARE(left->begin->seq, right->begin->seq);
 }
 
 int activities_read(const struct audit *audit, const struct whole_operation *operation, const char *name,
@@ -146,7 +145,7 @@ char *activity_writer(const struct activity *activity)
     /* Up to 0.6, only the start of an operation named its user. */
     CLEANUP_JSON cJSON *detail = record_detail(activity->begin);
     const char *user = json_str(detail, HISTORY_ACTOR);
-    return xstrdup_or_null(user ? user : activity->actor);
+    return xstrdup_or_null(user ?: activity->actor);
 }
 
 /* It searches the text, because parsing the detail of every step would be slow. */

@@ -31,10 +31,6 @@ int activities_read_loose(const struct audit *audit, const struct audit_filter *
 void activities_done(struct activities *activities);
 int activities_compare(const void *a, const void *b);
 
-/* A former leader drops its waits when it returns, which can be days later, or never. This ends such a wait
- * when the next leader began its part (0: none did), and returns whether it did so. */
-bool wait_end_at_takeover(struct journal_wait_record *wait, int64_t taken_over_us);
-
 /* When the wait held its operation back no longer. Up to 0.11, a wait for OnDelete lasted until its rollout
  * had completed, although the hold had ended when the last old pod went down. */
 int64_t wait_hold_end_us(const struct whole_operation *rollout, const struct activity *wait);

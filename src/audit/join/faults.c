@@ -31,8 +31,8 @@ static bool says_the_same(const struct fault *a, const struct fault *b)
  * journal is a real one. */
 void faults_add(struct faults *faults, struct fault fault)
 {
-    for (size_t i = 0; fault.journal && i < faults->count; i++)
-        if (faults->items[i].journal != fault.journal && says_the_same(&faults->items[i], &fault))
+    EACH (known, faults->items, faults->count)
+        if (fault.journal && known->journal != fault.journal && says_the_same(known, &fault))
             return;
     APPEND(faults->items, faults->count, fault);
 }

@@ -82,9 +82,9 @@ static void finish_by(const struct reading *reading, struct hook_attempt *attemp
                       const struct activity *write, const cJSON *facts)
 {
     finish(reading, attempt, result_of(facts), write->begin->at_us, json_str(facts, HISTORY_MESSAGE));
-    attempt->cause = arena_copy_text(&reading->hooks->arena, json_str(facts, HISTORY_FAILURE));
+    attempt->cause = record_keep(&reading->hooks->arena, facts, HISTORY_FAILURE);
     attempt->exit_code = (int)json_int64_or(facts, HISTORY_EXIT_CODE, attempt->exit_code);
-    if (attempt->observer.journal != write->journal || attempt->observer.id != write->begin->run)
+    if (!run_ref_equals(attempt->observer, (struct run_ref){write->journal, write->begin->run}))
         bound_add(&attempt->bound, BOUND_AT_MOST);
 }
 

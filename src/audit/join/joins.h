@@ -13,6 +13,11 @@ struct join_part {
     struct journal_operation_record *record;
 };
 
+static inline struct part_ref join_part_ref(const struct join_part *part)
+{
+    return (struct part_ref){part->journal, part->record->id};
+}
+
 /* An operation's parts, oldest first. neosetctl's record of an edit follows the controller's. */
 struct join {
     struct join_part *parts;

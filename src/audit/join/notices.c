@@ -123,7 +123,7 @@ int notices_finish(struct audit *audit, const struct audit_filter *range, struct
         if (problem->is_ended)
             next->has_start = true;
         else if (!problem->is_open && str_equal(problem->reason, next->reason) &&
-                 problem->run.journal == next->run.journal && problem->run.id == next->run.id)
+                 run_ref_equals(problem->run, next->run))
             next->since_us = problem->since_us;
         problem->bound = problem->is_open ? BOUND_AT_LEAST : BOUND_EXACT;
         problem->until_us = problem->is_open

@@ -19,8 +19,8 @@ bool operation_is_installation(const struct whole_operation *operation)
 
 int64_t operation_edit_us(const struct whole_operation *operation)
 {
-    int64_t edit_us = json_int64_or(operation->detail, HISTORY_SEEN_US,
-                                    operation->changed_us ? operation->changed_us : operation->requested_us);
+    int64_t edit_us =
+        json_int64_or(operation->detail, HISTORY_SEEN_US, operation->changed_us ?: operation->requested_us);
     /* Retention begins an operation again, long after its edit was recorded. */
     bool is_late = edit_us && operation->record.begun_us - edit_us >= LATE_EDIT_US &&
                    !json_get(operation->detail, "first_begun_us");

@@ -102,10 +102,7 @@ void operation_done(struct whole_operation *operation);
 int operations_compare(const void *a, const void *b);
 static inline bool operation_has_part(const struct whole_operation *operation, struct part_ref part)
 {
-    for (size_t i = 0; i < operation->part_count; i++)
-        if (operation->parts[i].journal == part.journal && operation->parts[i].id == part.id)
-            return true;
-    return false;
+    return ANY(own, operation->parts, operation->part_count, part_ref_equals(*own, part));
 }
 static inline bool operation_is_rollback(const struct whole_operation *operation)
 {

@@ -135,7 +135,7 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
 
 void actions_add_noted_edits(struct incidents *incidents)
 {
-    EACH (notice, incidents->notes.notices, incidents->notes.notice_count) {
+    EACH (notice, incidents->notes.notices, incidents->notes.notice_count)
         if (notice->type == NOTICE_EDIT)
             APPEND(
                 incidents->actions, incidents->action_count,
@@ -147,7 +147,6 @@ void actions_add_noted_edits(struct incidents *incidents)
                                 .actor = notice->actor,
                                 .user = notice->user,
                                 .changed_us = notice->changed_us});
-    }
 }
 
 static int compare_actions(const void *a, const void *b)

@@ -6,8 +6,7 @@
 
 void signs_add_components(struct incidents *incidents)
 {
-    const struct components_noted *all = &incidents->notes.components;
-    EACH (down, all->downs, all->count) {
+    EACH (down, incidents->notes.components.downs, incidents->notes.components.count) {
         const struct component_note *note = down->troubled ?: down->first;
         if (!down->is_incident)
             continue;

@@ -14,7 +14,8 @@ static bool is_command(const struct whole_operation *operation)
     return operation->journal->is_neosetctl && str_equal(record->kind, "adopt");
 }
 
-void transfers_describe(struct incidents *incidents, const struct whole_operation *operation, struct action *action)
+void transfers_describe(struct incidents *incidents, const struct whole_operation *operation,
+                        struct action *action)
 {
     struct transfer *transfer = &action->transfer;
     transfer->is_command = is_command(operation);
@@ -32,7 +33,8 @@ static bool was_done_by(const struct action *command, const struct action *actio
 {
     if (!action->is_deletion)
         return part_ref_equals(action->transfer.request, command->operation) && !action->is_release &&
-               (action->transfer.is_arrival || action->is_creation || action->keeps_pods || str_equal(action->kind, HISTORY_KIND_RESUME));
+               (action->transfer.is_arrival || action->is_creation || action->keeps_pods ||
+                str_equal(action->kind, HISTORY_KIND_RESUME));
     enum way way = command->transfer.way;
     bool is_old_set = way != WAY_NONE && owner_is_statefulset(action->time.owner) == (way == WAY_TO_NEOSET);
     int64_t at_us = action->time.since_us;
@@ -85,22 +87,21 @@ static void make_twin(struct action *action, const struct action *first)
 
 void transfers_join(struct incidents *incidents)
 {
-    struct action *actions = incidents->actions;
-    size_t count = incidents->action_count;
     /* The command's own operation says most, so it stands for the others if its journal is read. */
-    for (size_t i = 0; i < count; i++)
-        if (actions[i].transfer.is_command)
-            gather(incidents, &actions[i]);
-    for (size_t i = 0; i < count; i++)
-        if (actions[i].transfer.is_arrival && !actions[i].transfer.first)
-            gather(incidents, &actions[i]);
-    for (size_t i = 0; i < count; i++) {
-        const struct action *first = actions[i].transfer.first;
+    EACH_MUTABLE (action, incidents->actions, incidents->action_count)
+        if (action->transfer.is_command)
+            gather(incidents, action);
+    EACH_MUTABLE (action, incidents->actions, incidents->action_count)
+        if (action->transfer.is_arrival && !action->transfer.first)
+            gather(incidents, action);
+    EACH_MUTABLE (action, incidents->actions, incidents->action_count) {
+        const struct action *first = action->transfer.first;
         if (!first)
             continue;
-        releases_row(&incidents->releases, actions[i].operation)->is_transfer_part = true;
-        if (workload_compare(&first->time, &actions[i].time) != 0)
-            make_twin(&actions[i], first);
+        releases_row(&incidents->releases, action->operation)->is_transfer_part = true;
+        if (workload_compare(&first->time, &action->time) != 0)
+            make_twin(action, first);
     }
-    KEEP_IF(incidents->actions, incidents->action_count, action, !action->transfer.first || action->transfer.is_twin);
+    KEEP_IF(incidents->actions, incidents->action_count, action,
+            !action->transfer.first || action->transfer.is_twin);
 }

@@ -33,12 +33,14 @@ struct words {
     size_t count;
 };
 
+static const struct words list_words = {list_kinds, ARRAY_SIZE(list_kinds)};
+static const struct words operation_words = {operation_kinds, ARRAY_SIZE(operation_kinds)};
+static const struct words outcome_words = {operation_outcomes, ARRAY_SIZE(operation_outcomes)};
+static const struct words step_words = {step_kinds, ARRAY_SIZE(step_kinds)};
+
 static bool has_word(const struct words *words, const char *word)
 {
-    for (size_t i = 0; i < words->count; i++)
-        if (str_equal(words->items[i], word))
-            return true;
-    return false;
+    return ANY(known, words->items, words->count, str_equal(*known, word));
 }
 
 static int refuse(const char *word, const char *what, const struct words *words, struct error **err)
@@ -47,12 +49,6 @@ static int refuse(const char *word, const char *what, const struct words *words,
     for (size_t i = 0; i < words->count; i++)
         buf_addf(&names, "%s%s", i > 0 ? ", " : "", words->items[i]);
     return error_set(err, ERROR_USAGE, "%s \"%s\": use one of %s", what, word, buf_text(&names));
-}
-
-static bool take_operation(void *is_found, const struct journal_operation_record *operation)
-{
-    *(bool *)is_found = operation != NULL;
-    return false;
 }
 
 /* A word that this program does not know is let pass where a journal of a newer one has it. */
@@ -64,7 +60,8 @@ static int check_operation_word(const struct audit *audit, struct journal_operat
     filter.limit = 1;
     int r = 0;
     for (size_t i = 0; r == 0 && !is_found && i < audit->count; i++)
-        r = journal_read_operations(audit->journals[i].reader, &filter, take_operation, &is_found, err);
+        r = journal_read_operations(audit->journals[i].reader, &filter, record_take_operation_found,
+                                    &is_found, err);
     if (r < 0 || is_found)
         return r;
     return refuse(word, filter.kind ? "unknown operation kind" : "unknown operation outcome", words, err);
@@ -72,18 +69,15 @@ static int check_operation_word(const struct audit *audit, struct journal_operat
 
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err)
 {
-    const struct words kinds = {list_kinds, ARRAY_SIZE(list_kinds)};
-    return check_operation_word(audit, (struct journal_operation_filter){.kind = kind}, &kinds, err);
+    return check_operation_word(audit, (struct journal_operation_filter){.kind = kind}, &list_words, err);
 }
 
 static int check_operations(const struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
-    const struct words kinds = {operation_kinds, ARRAY_SIZE(operation_kinds)};
-    const struct words outcomes = {operation_outcomes, ARRAY_SIZE(operation_outcomes)};
-    int r = check_operation_word(audit, (struct journal_operation_filter){.kind = filter->kind}, &kinds, err);
-    return r < 0 ? r
-                 : check_operation_word(audit, (struct journal_operation_filter){.outcome = filter->outcome},
-                                        &outcomes, err);
+    const struct journal_operation_filter kind = {.kind = filter->kind},
+                                          outcome = {.outcome = filter->outcome};
+    int r = check_operation_word(audit, kind, &operation_words, err);
+    return r < 0 ? r : check_operation_word(audit, outcome, &outcome_words, err);
 }
 
 static struct words step_outcomes(const char *items[static JOURNAL_KIND_COUNT + 1])
@@ -98,10 +92,9 @@ static struct words step_outcomes(const char *items[static JOURNAL_KIND_COUNT + 
 
 static int check_steps(const struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
-    const struct words kinds = {step_kinds, ARRAY_SIZE(step_kinds)};
     const char *items[JOURNAL_KIND_COUNT + 1];
     const struct words outcomes = step_outcomes(items);
-    bool found = !filter->kind || has_word(&kinds, filter->kind);
+    bool found = !filter->kind || has_word(&step_words, filter->kind);
     const struct journal_entry_filter intent = {
         .kinds = JOURNAL_KIND_BIT(JOURNAL_INTENT), .action = filter->kind, .limit = 1};
     int r = 0;
@@ -110,7 +103,7 @@ static int check_steps(const struct audit *audit, const struct audit_filter *fil
     if (r < 0)
         return r;
     if (!found)
-        return refuse(filter->kind, "unknown step kind", &kinds, err);
+        return refuse(filter->kind, "unknown step kind", &step_words, err);
     if (filter->outcome && !has_word(&outcomes, filter->outcome))
         return refuse(filter->outcome, "unknown step outcome", &outcomes, err);
     return 0;
@@ -127,18 +120,18 @@ int audit_check_words(const struct audit *audit, enum record_kind kind, const st
 
 static void each_word(struct words words, audit_word_each *each, void *context)
 {
-    for (size_t i = 0; i < words.count; i++)
-        each(context, words.items[i]);
+    EACH (word, words.items, words.count)
+        each(context, *word);
 }
 
 void audit_each_kind(const char *table, audit_word_each *each, void *context)
 {
     if (str_equal(table, "list"))
-        each_word((struct words){list_kinds, ARRAY_SIZE(list_kinds)}, each, context);
+        each_word(list_words, each, context);
     else if (str_equal(table, "operations"))
-        each_word((struct words){operation_kinds, ARRAY_SIZE(operation_kinds)}, each, context);
+        each_word(operation_words, each, context);
     else if (str_equal(table, "steps"))
-        each_word((struct words){step_kinds, ARRAY_SIZE(step_kinds)}, each, context);
+        each_word(step_words, each, context);
     else if (str_equal(table, "entries"))
         for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
             each(context, journal_kind_text((enum journal_kind)i));
@@ -148,7 +141,7 @@ void audit_each_outcome(const char *table, audit_word_each *each, void *context)
 {
     const char *items[JOURNAL_KIND_COUNT + 1];
     if (str_equal(table, "operations"))
-        each_word((struct words){operation_outcomes, ARRAY_SIZE(operation_outcomes)}, each, context);
+        each_word(outcome_words, each, context);
     else if (str_equal(table, "steps"))
         each_word(step_outcomes(items), each, context);
 }

@@ -106,13 +106,11 @@ static void say_only_in_backup(const struct audit *audit, const struct audit_jou
               backup->meta->path, times[0], times[1], backup->meta->path);
 }
 
-/* Drops the shorter of two files of one journal. *ret_dropped: index i is another journal now, or none. */
-static int join_same(struct audit *audit, size_t i, bool *ret_dropped, struct error **err)
+/* Drops the shorter file, if the one that was opened last is of the same journal as an earlier one. */
+static int join_same(struct audit *audit, struct error **err)
 {
-    struct audit_journal *newer = &audit->journals[i];
-    *ret_dropped = false;
-    for (size_t j = 0; j < i; j++) {
-        struct audit_journal *older = &audit->journals[j];
+    struct audit_journal *newer = &audit->journals[audit->count - 1];
+    EACH_MUTABLE (older, audit->journals, audit->count - 1) {
         if (!str_equal(older->meta->journal_id, newer->meta->journal_id))
             continue;
         int r = check_fork(older, newer, err);
@@ -130,7 +128,6 @@ static int join_same(struct audit *audit, size_t i, bool *ret_dropped, struct er
             *older = *newer;
         *newer = (struct audit_journal){0};
         audit->count--;
-        *ret_dropped = true;
         return 0;
     }
     return 0;
@@ -159,25 +156,39 @@ static bool take_writer(void *context, const struct journal_run_record *run)
     return false;
 }
 
-static bool take_recording(void *context, const struct journal_entry *entry)
+struct term_note {
+    const char *action;
+    cJSON **detail;
+    bool is_found;
+};
+
+static bool take_term_note(void *context, const struct journal_entry *entry)
 {
-    if (!str_equal(entry->action, HISTORY_NOTE_RECORDING))
-        return entry->kind != JOURNAL_EPOCH;
-    *(cJSON **)context = record_detail(entry);
-    return false;
+    struct term_note *note = context;
+    note->is_found = str_equal(entry->action, note->action);
+    if (note->is_found && note->detail)
+        *note->detail = record_detail(entry);
+    return !note->is_found && entry->kind != JOURNAL_EPOCH;
 }
 
-/* The detail of the `recording` note, or NULL. Notes have no index, but this one is among the first entries
- * of its term. */
-static cJSON *read_recording(const struct audit_journal *journal, int64_t seq)
+/* Notes have no index, but these are among the first entries of their term. */
+bool term_has_note(const struct audit_journal *journal, int64_t seq, const char *action, cJSON **ret_detail)
 {
     enum { FIRST_ENTRIES = 100 };
-    cJSON *detail = NULL;
+    struct term_note note = {.action = action, .detail = ret_detail};
     const struct journal_entry_filter first = {.after_seq = seq,
                                                .through_seq = seq + FIRST_ENTRIES,
                                                .kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE) |
                                                         JOURNAL_KIND_BIT(JOURNAL_EPOCH)};
-    (void)journal_read_entries(journal->reader, &first, take_recording, (void *)&detail, NULL);
+    (void)journal_read_entries(journal->reader, &first, take_term_note, &note, NULL);
+    return note.is_found;
+}
+
+/* The detail of the `recording` note, or NULL. */
+static cJSON *read_recording(const struct audit_journal *journal, int64_t seq)
+{
+    cJSON *detail = NULL;
+    term_has_note(journal, seq, HISTORY_NOTE_RECORDING, &detail);
     return detail;
 }
 
@@ -214,19 +225,14 @@ static bool take_term(void *context, const struct journal_entry *epoch)
     return !journal->records_statefulsets || *journal->namespace;
 }
 
-static bool take_rollout(void *context, const struct journal_operation_record *rollout)
-{
-    ((struct audit_journal *)context)->records_statefulsets = rollout != NULL;
-    return false;
-}
-
 static void find_recording(struct audit_journal *journal)
 {
     const struct journal_entry_filter epochs = {.kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH)};
     const struct journal_operation_filter rollout = {.kind = "rollout", .object = "StatefulSet", .limit = 1};
     (void)journal_read_entries(journal->reader, &epochs, take_term, journal, NULL);
     if (!journal->records_statefulsets) /* retention can have removed the note */
-        (void)journal_read_operations(journal->reader, &rollout, take_rollout, journal, NULL);
+        (void)journal_read_operations(journal->reader, &rollout, record_take_operation_found,
+                                      &journal->records_statefulsets, NULL);
 }
 
 bool audit_records_statefulsets(const struct audit *audit)
@@ -267,9 +273,8 @@ static void number_cluster(const struct audit *audit, struct audit_journal *jour
 bool audit_next_cluster(struct audit *audit, int result)
 {
     audit->cluster++;
-    for (size_t i = 0; result == 0 && i < audit->count; i++)
-        if (audit_reads(audit, &audit->journals[i]))
-            return true;
+    if (result == 0 && ANY(journal, audit->journals, audit->count, audit_reads(audit, journal)))
+        return true;
     audit->cluster = 0;
     return false;
 }
@@ -288,21 +293,20 @@ int journals_open(struct audit *audit, const char *const *paths, size_t count, s
     if (count > AUDIT_JOURNALS_MAX)
         return error_set(err, ERROR_USAGE, "too many journals (%zu): at most %d at a time", count,
                          AUDIT_JOURNALS_MAX);
-    for (size_t i = 0; i < count; i++) {
+    EACH (path, paths, count) {
         struct audit_journal *journal = &audit->journals[audit->count];
-        int r = open_journal(paths[i], journal, err);
+        int r = open_journal(*path, journal, err);
         if (r < 0)
             return r;
         audit->count++;
         if (journal->meta->notice)
             audit_say(audit, "%s", journal->meta->notice);
-        bool is_dropped;
-        r = join_same(audit, audit->count - 1, &is_dropped, err);
+        r = join_same(audit, err);
         if (r < 0)
             return r;
     }
-    for (size_t i = 0; i < audit->count; i++)
-        number_cluster(audit, &audit->journals[i]);
+    EACH_MUTABLE (journal, audit->journals, audit->count)
+        number_cluster(audit, journal);
     set_prefixes(audit);
     return 0;
 }
@@ -315,11 +319,10 @@ int journals_add_own(struct audit *audit, const char *path, struct error **err)
     int r = open_journal(path, &journal, err);
     if (r < 0)
         return r;
-    for (size_t i = 0; i < audit->count; i++) {
-        if (str_equal(audit->journals[i].meta->journal_id, journal.meta->journal_id)) {
-            journal_reader_close(journal.reader);
-            return 0;
-        }
+    const char *id = journal.meta->journal_id;
+    if (ANY(open, audit->journals, audit->count, str_equal(open->meta->journal_id, id))) {
+        journal_reader_close(journal.reader);
+        return 0;
     }
     journal.is_implicit = true;
     journal.cluster = 1;
@@ -331,11 +334,27 @@ int journals_add_own(struct audit *audit, const char *path, struct error **err)
 void audit_assume_live(struct audit *audit, const char *path)
 {
     CLEANUP_FREE char *real = realpath(path, NULL);
-    for (size_t i = 0; real && i < audit->count; i++) {
-        CLEANUP_FREE char *opened = realpath(audit->journals[i].meta->path, NULL);
-        if (str_equal(real, opened))
-            journal_reader_assume_live(audit->journals[i].reader);
+    EACH (journal, audit->journals, audit->count) {
+        CLEANUP_FREE char *opened = realpath(journal->meta->path, NULL);
+        if (real && str_equal(real, opened))
+            journal_reader_assume_live(journal->reader);
     }
+}
+
+int journals_hold(const struct audit *audit, struct error **err)
+{
+    EACH (journal, audit->journals, audit->count) {
+        int r = journal_reader_hold(journal->reader, err);
+        if (r < 0)
+            return r;
+    }
+    return 0;
+}
+
+void journals_release(const struct audit *audit)
+{
+    EACH (journal, audit->journals, audit->count)
+        journal_reader_release(journal->reader);
 }
 
 void journals_close(struct audit *audit)
@@ -350,12 +369,6 @@ void journals_close(struct audit *audit)
 }
 
 /* --- ids -------------------------------------------------------------------------------------------- */
-
-static bool note_found(void *context, const struct journal_operation_record *operation)
-{
-    *(bool *)context = operation->id != 0;
-    return true;
-}
 
 static bool note_unplanned(void *context, const struct journal_entry *entry)
 {
@@ -394,7 +407,7 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
             continue;
         bool is_there = false;
         struct journal_operation_filter one = {.id = id};
-        r = journal_read_operations(journal->reader, &one, note_found, &is_there, err);
+        r = journal_read_operations(journal->reader, &one, record_take_operation_found, &is_there, err);
         if (r == 0 && !is_there)
             r = journal_read_entries(journal->reader,
                                      &(struct journal_entry_filter){.after_seq = id - 1,

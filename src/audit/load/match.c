@@ -40,7 +40,7 @@ void belonging_free(struct belonging *belonging)
 
 static bool is_in_namespace(const struct audit_filter *filter, const char *namespace)
 {
-    return !filter->namespace || str_equal(filter->namespace, namespace ? namespace : "");
+    return !filter->namespace || str_equal(filter->namespace, namespace ?: "");
 }
 
 static bool is_object(const struct audit_filter *filter, const struct journal_entry *entry)

@@ -9,7 +9,7 @@
 
 static const char *keep(struct member_notes *members, const cJSON *object, const char *key)
 {
-    return arena_copy_text(&members->arena, json_str(object, key));
+    return record_keep(&members->arena, object, key);
 }
 
 static int count_of(const cJSON *object, const char *key)
@@ -21,10 +21,10 @@ static int count_of(const cJSON *object, const char *key)
 
 static void read_containers(struct member_notes *members, const cJSON *list, struct noted_state *state)
 {
-    if (!list || !list->child)
+    if (!json_first(list))
         return;
     state->containers = xcalloc((size_t)cJSON_GetArraySize(list), sizeof *state->containers);
-    for (const cJSON *item = list->child; item; item = item->next) {
+    JSON_EACH (item, list) {
         const cJSON *last = json_get(item, MEMBER_EXIT);
         state->containers[state->container_count++] =
             (struct member_container){.name = keep(members, item, MEMBER_NAME) ?: "",
@@ -44,10 +44,10 @@ static void read_containers(struct member_notes *members, const cJSON *list, str
 
 static void read_volumes(struct member_notes *members, const cJSON *list, struct noted_state *state)
 {
-    if (!list || !list->child)
+    if (!json_first(list))
         return;
     state->volumes = xcalloc((size_t)cJSON_GetArraySize(list), sizeof *state->volumes);
-    for (const cJSON *item = list->child; item; item = item->next) {
+    JSON_EACH (item, list) {
         CLEANUP_FREE char *claim = xasprintf("%s-%s", json_str(item, MEMBER_NAME) ?: "", state->pod);
         state->volumes[state->volume_count++] =
             (struct member_volume){.claim = arena_copy_text(&members->arena, claim),
@@ -131,8 +131,7 @@ static void read_state(struct member_notes *members, const cJSON *detail, struct
 static void add_warnings(struct member_notes *members, const cJSON *detail, const char *type,
                          const struct noted_state *note)
 {
-    const cJSON *list = json_get(detail, type);
-    for (const cJSON *item = list ? list->child : NULL; item; item = item->next) {
+    JSON_EACH (item, json_get(detail, type)) {
         struct member_warning warning = {.namespace = note->namespace,
                                          .owner = note->owner,
                                          .pod = note->pod,
@@ -158,8 +157,7 @@ static void add_warnings(struct member_notes *members, const cJSON *detail, cons
 
 static void add_events(struct member_notes *members, const cJSON *detail, const struct noted_state *about)
 {
-    const cJSON *items = json_get(detail, MEMBER_EVENTS);
-    JSON_EACH (item, items)
+    JSON_EACH (item, json_get(detail, MEMBER_EVENTS))
         APPEND(members->events, members->event_count,
                (struct member_event){
                    about->namespace, about->owner, about->pod, .reason = keep(members, item, HISTORY_REASON),

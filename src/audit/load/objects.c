@@ -29,11 +29,12 @@ static const char *known_kind(const char *text)
     size_t length = strcspn(text, ".");
     CLEANUP_FREE char *name = xstrndup(text, length);
     const char *group = text[length] ? text + length + 1 : NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        if ((strcasecmp(name, kinds[i].kind) == 0 || str_equal(name, kinds[i].plural) ||
-             str_equal(name, kinds[i].short_name)) &&
-            (!group || str_equal(group, kinds[i].group)))
-            return kinds[i].kind;
+    EACH (known, kinds, ARRAY_SIZE(kinds)) {
+        bool has_name = strcasecmp(name, known->kind) == 0 || str_equal(name, known->plural) ||
+                        str_equal(name, known->short_name);
+        if (has_name && (!group || str_equal(group, known->group)))
+            return known->kind;
+    }
     enum kube_resource resource;
     if (kube_resource_by_name(name, &resource) < 0)
         return NULL;
@@ -49,7 +50,7 @@ int audit_parse_for(const char *text, struct audit_filter *filter, char **ret_me
                          "--for needs KIND/NAME, as in NeoSet/mysql or pod/mysql-3, not \"%s\"", text);
     char *memory = xstrdup(text);
     memory[slash - text] = '\0';
-    filter->object = known_kind(memory) ? known_kind(memory) : memory;
+    filter->object = known_kind(memory) ?: memory;
     filter->name = memory + (slash - text) + 1;
     *ret_memory = memory;
     return 0;

@@ -34,6 +34,9 @@ struct journal_run_record *record_copy_run(const struct journal_run_record *run)
 /* For journal_read_entries(): each takes the first entry. The context is an int64_t, or a bool. */
 bool record_take_time(void *at_us, const struct journal_entry *entry);
 bool record_take_found(void *is_found, const struct journal_entry *entry);
+/* The same for journal_read_operations(). The context is a bool, or the place for a deep copy. */
+bool record_take_operation_found(void *is_found, const struct journal_operation_record *operation);
+bool record_take_operation(void *copy, const struct journal_operation_record *operation);
 
 /* How it ended; of one that is open whether it has failed already. Static, or the operation's. */
 const char *audit_outcome_text(const struct journal_operation_record *operation);
@@ -48,6 +51,12 @@ bool record_has_pods(const char *kind);
 bool record_has_outcome(const struct journal_operation_record *operation, const char *outcome);
 /* The parsed detail, which the caller frees; NULL if there is none or it is not JSON. */
 cJSON *record_detail(const struct journal_entry *entry);
+
+/* A copy of the string at that key of a detail, or NULL. */
+static inline const char *record_keep(struct arena *arena, const cJSON *detail, const char *key)
+{
+    return arena_copy_text(arena, json_str(detail, key));
+}
 
 bool resize_is_of_statefulset(const struct journal_operation_record *record);
 /* Of `neosetctl resize expand`, whatever its object is. */

@@ -71,7 +71,7 @@ static bool is_in_time(const struct audit_filter *filter, int64_t at_us)
 
 static bool fits_text(const char *wanted, const char *text)
 {
-    return !wanted || str_equal(wanted, text ? text : "");
+    return !wanted || str_equal(wanted, text ?: "");
 }
 
 static bool fits_operation(const struct audit_filter *filter,
@@ -110,8 +110,7 @@ static bool names_object(const struct audit_filter *filter, const struct journal
 static bool pass(struct flow *flow, struct record record)
 {
     flow->last_seq = record.seq;
-    if (!flow->each(flow->context, &record))
-        flow->stopped = true;
+    flow->stopped |= !flow->each(flow->context, &record);
     return !flow->stopped;
 }
 
@@ -336,20 +335,22 @@ static int gather_one(struct gather *gather, int64_t id, struct error **err)
     struct journal_operation_filter one = {.id = id};
     gather->is_skipped = gather->flow->query->filter->operation_kind != NULL; /* if retention removed it */
     int r = journal_read_operations(reader, &one, gather_operation, gather, err);
-    if (gather->is_skipped)
+    if (r < 0 || gather->is_skipped)
         return r;
     gather->steps.count = 0;
-    if (r == 0 && gather->flow->query->kind == RECORD_ENTRY) {
-        struct journal_entry_filter entries = {.operation = id};
-        r = journal_read_entries(reader, &entries, gather_entry, gather, err);
-    } else if (r == 0 && gather->flow->query->kind == RECORD_STEP) {
-        struct journal_step_filter steps = {.operation = id};
-        r = journal_read_steps(reader, &steps, gather_step, gather, err);
-    } else if (r == 0 && gather->flow->query->kind == RECORD_WAIT) {
-        struct journal_wait_filter waits = {.operation = id};
-        r = journal_read_waits(reader, &waits, gather_wait, gather, err);
+    switch (gather->flow->query->kind) {
+    case RECORD_ENTRY:
+        return journal_read_entries(reader, &(struct journal_entry_filter){.operation = id}, gather_entry,
+                                    gather, err);
+    case RECORD_STEP:
+        return journal_read_steps(reader, &(struct journal_step_filter){.operation = id}, gather_step, gather,
+                                  err);
+    case RECORD_WAIT:
+        return journal_read_waits(reader, &(struct journal_wait_filter){.operation = id}, gather_wait, gather,
+                                  err);
+    default:
+        return 0;
     }
-    return r;
 }
 
 static int compare_held(const void *a, const void *b)
@@ -500,9 +501,9 @@ static int read_merged(struct audit *audit, const struct query *query, record_ea
             break;
         *last = record.seq;
     }
-    for (size_t i = 0; i < count; i++) {
-        forget(&sources[i].page);
-        belonging_free(sources[i].flow.belonging);
+    EACH_MUTABLE (source, sources, count) {
+        forget(&source->page);
+        belonging_free(source->flow.belonging);
     }
     return r;
 }

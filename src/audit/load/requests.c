@@ -50,12 +50,10 @@ static bool take_candidate(void *context, const struct journal_operation_record 
 {
     struct search *search = context;
     search->candidate = candidate;
-    if (candidate->steps > 0 && !str_equal(candidate->kind, "hooks") &&
-        !str_equal(candidate->kind, "replace"))
-        search->result = journal_read_entries(
-            search->journal->reader,
-            &(struct journal_entry_filter){.after_seq = candidate->id - 1, .through_seq = candidate->id},
-            take_begin, search, search->err);
+    const struct journal_entry_filter begin = {.after_seq = candidate->id - 1, .through_seq = candidate->id};
+    if (candidate->steps > 0 && !IS_ONE_OF(candidate->kind, "hooks", "replace"))
+        search->result =
+            journal_read_entries(search->journal->reader, &begin, take_begin, search, search->err);
     return search->result == 0;
 }
 

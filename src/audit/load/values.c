@@ -6,6 +6,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+const char *text_for(const char *const (*pairs)[2], size_t count, const char *key)
+{
+    for (size_t i = 0; i < count; i++)
+        if (str_equal(pairs[i][0], key))
+            return pairs[i][1];
+    return NULL;
+}
+
 const char *bound_name(enum bound bound)
 {
     static const char *const names[] = {"exact", HISTORY_BOUND_AT_LEAST, HISTORY_BOUND_AT_MOST, "mixed"};
@@ -69,10 +77,10 @@ char *phrase_field(const cJSON *field, const char *known)
 char *phrase_fields(const cJSON *detail)
 {
     const cJSON *fields = json_get(detail, HISTORY_CHANGES);
-    if (!fields || !fields->child)
+    if (!json_first(fields))
         return NULL;
     CLEANUP_BUF struct buf all = BUF_INIT((size_t)1 << 20);
-    for (const cJSON *field = fields->child; field; field = field->next) {
+    JSON_EACH (field, fields) {
         CLEANUP_FREE char *text = phrase_field(field, NULL);
         buf_addf(&all, "%s%s", text, field->next ? "; " : "");
     }

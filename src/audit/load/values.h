@@ -18,6 +18,10 @@ static inline const char *text_or(const char *text, const char *fallback)
     return text && *text ? text : fallback;
 }
 
+/* What a table of pairs has for the key, or NULL. */
+#define TEXT_FOR(pairs, key) text_for((pairs), ARRAY_SIZE(pairs), (key))
+const char *text_for(const char *const (*pairs)[2], size_t count, const char *key);
+
 /* "db" for "NeoSet/db". */
 static inline const char *owner_name(const char *owner)
 {

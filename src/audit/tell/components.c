@@ -36,9 +36,9 @@ static char *cause_text(const struct component_cause *cause)
         return xasprintf("Pod %s was on node %s, which was not Ready", pod, text_or(cause->node, "?"));
     if (cause->container && str_equal(reason, HISTORY_REASON_NOT_READY))
         return xasprintf("Container %s of Pod %s was running, but not ready", cause->container, pod);
-    for (size_t i = 0; i < ARRAY_SIZE(states); i++)
-        if (str_equal(reason, states[i][0]))
-            return xasprintf("Pod %s %s", pod, states[i][1]);
+    const char *state = TEXT_FOR(states, reason);
+    if (state)
+        return xasprintf("Pod %s %s", pod, state);
     return xasprintf("Pod %s could not start a container (%s)", pod, reason);
 }
 

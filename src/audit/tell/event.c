@@ -52,6 +52,12 @@ void events_tell(struct events *events, struct event event, const char *details,
                event.image ? " " : "", event.image ?: "", details ?: "");
 }
 
+int events_compare_workloads(const struct event *left, const struct event *right)
+{
+    return strcmp(left->owner ?: "", right->owner ?: "")
+               ?: strcmp(left->namespace ?: "", right->namespace ?: "");
+}
+
 void events_done(struct events *events)
 {
     EACH (event, events->items, events->count)

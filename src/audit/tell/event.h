@@ -124,6 +124,8 @@ void events_add(struct events *events, struct event event, const char *format, .
  * the image and `details`, which may be NULL. */
 void events_tell(struct events *events, struct event event, const char *details, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* By owner, then by namespace. An event without them comes first. */
+int events_compare_workloads(const struct event *left, const struct event *right);
 void events_done(struct events *events);
 
 /* These prepare an event for events_add(). The first has the operation's object as its target. */
@@ -141,7 +143,7 @@ static inline const char *event_kind_text(const struct event *event)
 
 static inline const char *event_detail(const struct event *event)
 {
-    return event->detail ? event->detail : event->message;
+    return event->detail ?: event->message;
 }
 
 static inline bool event_is_of_owner(const struct event *event)

@@ -16,9 +16,7 @@ static void add_note(struct events *events, struct event event, const struct fau
         {"DeletionByPodGC", "Kubernetes removed it, as it does once its Node is deleted"}};
     CLEANUP_BUF struct buf detail = BUF_INIT(SIZE_MAX);
     buf_add_text(&detail, text_or(trouble->message ?: trouble->refusal, ""));
-    for (size_t i = 0; i < ARRAY_SIZE(meanings); i++)
-        if (str_equal(trouble->reason, meanings[i][0]))
-            buf_add_text(&detail, meanings[i][1]);
+    buf_add_text(&detail, TEXT_FOR(meanings, trouble->reason) ?: "");
     bool is_pvc = str_equal(trouble->object, "PersistentVolumeClaim");
     if (is_pvc)
         buf_add_text(&detail, "it cannot be expanded");

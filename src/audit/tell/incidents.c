@@ -124,10 +124,10 @@ static char *action_predicate(const struct action *action, enum wording wording)
         return xasprintf("recreated %s over its pods%s%s%s", object,
                          str_equal(kind, "resize") ? ", to resize their volumes" : "",
                          action->sizes ? ": " : "", action->sizes ?: "");
-    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-        if (str_equal(kind, verbs[i][0]))
-            return xasprintf("%s %s%s%s", verbs[i][1], object, action->keeps_pods ? " and kept its pods" : "",
-                             action->lacks_start ? observation_remark(action) : "");
+    const char *verb = TEXT_FOR(verbs, kind);
+    if (verb)
+        return xasprintf("%s %s%s%s", verb, object, action->keeps_pods ? " and kept its pods" : "",
+                         action->lacks_start ? observation_remark(action) : "");
     if (action->is_creation)
         return xasprintf("created %s", object);
     if (action->is_release || str_equal(kind, HISTORY_KIND_UNDO) || (action->is_edit && action->new_image))

@@ -44,7 +44,7 @@ const char *members_find_evictor(const struct members *members, const char *uid,
     int64_t nearest_us = EVICTION_EVENT_US;
     for (const struct member_warning *each = members_find_warning(members, uid, "Evicted"); each;
          each = members_next_warning(members, each))
-        if (each->by && !str_equal(each->by, "kubelet") && !str_equal(each->by, "taint manager") &&
+        if (each->by && !IS_ONE_OF(each->by, "kubelet", "taint manager") &&
             llabs(at_us - each->last_us) < nearest_us) {
             by = each->by;
             nearest_us = llabs(at_us - each->last_us);
@@ -111,17 +111,23 @@ static void add_removal(struct events *events, const struct noted_state *state)
     }
 }
 
+/* What the state says about its pod at that moment. */
+static struct event warning_of(const struct noted_state *state)
+{
+    struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
+    event.until_us = event.at_us;
+    return event;
+}
+
 static void add_container(struct events *events, const struct noted_state *state,
                           const struct member_container *container)
 {
     const struct member_container *old = state_find_container(state->previous, container->name);
-    struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
-    event.until_us = event.at_us;
     if (container->missing && !(old && str_equal(old->missing, container->missing)))
-        events_tell(events, event, NULL, "needed %s, which was missing", container->missing);
+        events_tell(events, warning_of(state), NULL, "needed %s, which was missing", container->missing);
     if (container->failures == 0)
         return;
-    event = event_of(state, EVENT_CONTAINER_EXITED, EVENT_WARNING);
+    struct event event = event_of(state, EVENT_CONTAINER_EXITED, EVENT_WARNING);
     event.count = container->failures;
     if (container->finished_us && event.at_us - container->finished_us > SLACK_US)
         event.at_us = MAX(container->finished_us, state->previous ? state->previous->since_us : 0);
@@ -129,8 +135,7 @@ static void add_container(struct events *events, const struct noted_state *state
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX), details = BUF_INIT(SIZE_MAX);
     if (container->exit_code != NOT_KNOWN)
         buf_addf(&text, " with code %d", container->exit_code);
-    if (container->exit_reason && !str_equal(container->exit_reason, "Error") &&
-        !str_equal(container->exit_reason, "Completed"))
+    if (container->exit_reason && !IS_ONE_OF(container->exit_reason, "Error", "Completed"))
         buf_addf(&text, " (%s)", container->exit_reason);
     if (state->container_count > 1)
         buf_addf(&text, " in container %s", container->name);
@@ -167,8 +172,7 @@ static void add_waiting_containers(struct events *events, const struct noted_sta
         else if (has_waited && !container->waiting)
             started = container->name;
     }
-    struct event event = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
-    event.until_us = event.at_us;
+    const struct event event = warning_of(state);
     if (started && waiting > 0)
         events_tell(events, event, NULL, "started container %s, but still not %s", started, buf_text(&names));
     else if (waiting > MAX(waited, 1))
@@ -225,11 +229,8 @@ static void add_member(struct events *events, const struct members *members, con
             add_container(events, state, container);
         add_waiting_containers(events, state);
         if (state->causes && !(old && str_equal(old->causes, state->causes)) &&
-            !members_find_warning(members, state->uid, "Evicted")) {
-            struct event evicted = event_of(state, EVENT_POD_WARNING, EVENT_INFO);
-            evicted.until_us = evicted.at_us;
-            events_tell(events, evicted, NULL, "was evicted by the kubelet: %s", state->causes);
-        }
+            !members_find_warning(members, state->uid, "Evicted"))
+            events_tell(events, warning_of(state), NULL, "was evicted by the kubelet: %s", state->causes);
         /* Any other start ends an outage. */
         if (is_new && state->is_ready && served != old &&
             (served ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL

@@ -37,7 +37,8 @@ const char *phase_words(enum phase_kind kind)
     return kinds[kind].words;
 }
 
-void facts_add(cJSON *facts, const char *format, ...)
+/* `facts` is an array of distinct texts. */
+static __attribute__((format(printf, 2, 3))) void facts_add(cJSON *facts, const char *format, ...)
 {
     CLEANUP_FREE char *text = FORMAT_ARGUMENTS(format);
     int count = cJSON_GetArraySize(facts);
@@ -48,7 +49,7 @@ void facts_add(cJSON *facts, const char *format, ...)
 char *facts_text(const cJSON *facts)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (const cJSON *fact = facts->child; fact; fact = fact->next)
+    JSON_EACH (fact, facts)
         buf_addf(&text, "%s%s", fact->valuestring, fact->next ? "; " : "");
     return buf_take(&text);
 }
@@ -65,8 +66,7 @@ static void add_warning(cJSON *facts, const struct member_warning *warning, int6
     if (str_equal(warning->reason, "Failed") && !warning->phrase && !warning->missing) /* says nothing */
         return;
     /* In every start, probes fail for a moment, and a new PVC holds up the scheduler. */
-    bool is_routine =
-        str_equal(warning->reason, "Unhealthy") || str_equal(warning->reason, "FailedScheduling");
+    bool is_routine = IS_ONE_OF(warning->reason, "Unhealthy", "FailedScheduling");
     if (is_routine && until_us - since_us < LONG_PHASE_US)
         return;
     CLEANUP_FREE char *verb = warning_verb(warning);
@@ -135,8 +135,9 @@ static void add_status(cJSON *facts, const struct noted_state *state, enum phase
         facts_add(facts, "its node %s was NotReady", text_or(state->node, "(unknown)"));
     if (state->has_ended && state->reason && !kubelet_reason_is_disruption(state->reason))
         facts_add(facts, "the pod ended with %s", state->reason);
-    for (size_t i = 0; kind == PHASE_SETUP && i < state->container_count; i++)
-        add_obstacle(facts, state, &state->containers[i]);
+    if (kind == PHASE_SETUP)
+        EACH (container, state->containers, state->container_count)
+            add_obstacle(facts, state, container);
 }
 
 static void add_absence(cJSON *facts, const struct incidents *incidents, const struct workload *workload,
@@ -181,7 +182,7 @@ char *exit_text(const struct member_container *container)
     if (container->exit_code != NOT_KNOWN)
         buf_addf(&text, " with code %d", container->exit_code);
     const char *reason = container->exit_reason;
-    if (reason && !str_equal(reason, "Error") && !str_equal(reason, "Completed"))
+    if (reason && !IS_ONE_OF(reason, "Error", "Completed"))
         buf_addf(&text, " (%s)", reason);
     if (container->exit_phrase)
         buf_addf(&text, ", reporting %s", container->exit_phrase);
@@ -216,7 +217,7 @@ void down_parts_add_exits(cJSON *facts, const struct down_part *parts, size_t co
     CLEANUP_JSON cJSON *counts = json_new_object();
     EACH (part, parts, count)
         count_exits(counts, part);
-    for (const cJSON *each = counts->child; each; each = each->next) {
+    JSON_EACH (each, counts) {
         long long times = json_int64_or(counts, each->string, 0);
         if (times > 1)
             facts_add(facts, "%s, %lld times", each->string, times);
@@ -303,9 +304,7 @@ static char *loss_text(const struct member_down *down)
 /* A pod's status dates only its last exit, so its failures can be older than its down. */
 static char *found_text(const struct noted_state *state)
 {
-    bool has_earlier_exits = false;
-    EACH (container, state->containers, state->container_count)
-        has_earlier_exits |= container->exits > 1;
+    bool has_earlier_exits = ANY(container, state->containers, state->container_count, container->exits > 1);
     return xasprintf("already down when first seen%s", has_earlier_exits ? ", and had restarted before" : "");
 }
 
@@ -332,9 +331,9 @@ char *down_part_start_text(const struct members *members, const struct down_part
 
 static bool has_other_volume(const struct noted_state *old, const struct noted_state *now)
 {
-    for (size_t i = 0; i < old->volume_count; i++) {
-        const struct member_volume *volume = state_find_volume(now, old->volumes[i].claim);
-        if (volume && volume->volume && !str_equal(volume->volume, old->volumes[i].volume ?: volume->volume))
+    EACH (before, old->volumes, old->volume_count) {
+        const struct member_volume *volume = state_find_volume(now, before->claim);
+        if (volume && volume->volume && before->volume && !str_equal(volume->volume, before->volume))
             return true;
     }
     return false;

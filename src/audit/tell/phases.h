@@ -11,9 +11,7 @@
 const char *phase_name(enum phase_kind kind);
 const char *phase_words(enum phase_kind kind);
 
-/* `facts` is an array of distinct texts. */
-void facts_add(cJSON *facts, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* With semicolons between them. The caller frees it. */
+/* `facts` is an array of texts, which get semicolons between them. The caller frees it. */
 char *facts_text(const cJSON *facts);
 
 /* What Kubernetes said in the phase. */

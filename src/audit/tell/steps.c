@@ -84,7 +84,7 @@ static const struct rule {
 static const struct rule *find_rule(const struct journal_entry *intent)
 {
     int kind = step_kind_of_text(intent->action);
-    for (const struct rule *rule = rules; rule < rules + ARRAY_SIZE(rules); rule++)
+    EACH (rule, rules, ARRAY_SIZE(rules))
         if ((int)rule->kind == kind && (!rule->object || str_equal(rule->object, intent->object)) &&
             (!rule->fingerprint || entry_has_fingerprint(intent, rule->fingerprint)))
             return rule;
@@ -100,11 +100,9 @@ static void add_expansion(struct events *events, const struct whole_operation *o
                           const struct activity *step)
 {
     const struct noted_notice *note = NULL;
-    for (size_t i = 0; !note && i < operation->notes.notice_count; i++) {
-        const struct noted_notice *other = &operation->notes.notices[i];
-        if (other->at_us >= step->begin->at_us && str_equal(other->name, step->begin->name))
-            note = other;
-    }
+    EACH (notice, operation->notes.notices, operation->notes.notice_count)
+        if (!note && notice->at_us >= step->begin->at_us && str_equal(notice->name, step->begin->name))
+            note = notice;
     /* Journals up to 0.7 have no note that a PVC reached its size. But a NeoSet's resize completed only when
      * each PVC had, so the end of that operation is the latest possible time. */
     bool is_watched = str_equal(operation->record.object, "NeoSet");

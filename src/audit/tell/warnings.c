@@ -45,8 +45,7 @@ char *warning_verb(const struct member_warning *warning)
         warning->phrase && str_equal(warning->reason, "Failed") ? "could not pull its image" : NULL;
     if (str_equal(warning->reason, "Evicted"))
         verb = eviction_verb(warning);
-    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-        verb = str_equal(warning->reason, verbs[i][0]) ? verbs[i][1] : verb;
+    verb = TEXT_FOR(verbs, warning->reason) ?: verb;
     return xasprintf("%s%s%s%s%s%s", verb ?: "had the Warning Event ", verb ? "" : warning->reason,
                      warning->driver ? " with the driver " : "", warning->driver ?: "",
                      warning->phrase ? ": " : "", warning->phrase ?: "");
@@ -61,10 +60,10 @@ static bool shows_end(const struct noted_state *state, const struct member_warni
     if (str_equal(warning->by, "kubelet"))
         return !state->is_ready;
     /* No Event marks a mount that succeeds, but containers start only after it. */
-    for (size_t i = 0; state->since_us >= warning->last_us && state->ready_us && !state->is_terminating &&
-                       i < state->container_count;
-         i++)
-        if (!state->containers[i].waiting)
+    if (state->since_us < warning->last_us || !state->ready_us || state->is_terminating)
+        return false;
+    EACH (container, state->containers, state->container_count)
+        if (!container->waiting)
             return true;
     return false;
 }

@@ -7,18 +7,15 @@
 
 static const struct gap *find_pruned(const struct members *members, const struct audit_journal *journal)
 {
-    for (const struct gap *gap = members->gaps; gap < members->gaps + members->gap_count; gap++)
-        if (gap->is_pruned && gap->journal == journal)
-            return gap;
-    return NULL;
+    return FIND(gap, members->gaps, members->gap_count, gap->is_pruned && gap->journal == journal);
 }
 
 void members_mark_cuts(const struct members *members, struct noted_state *notes, size_t count)
 {
     int64_t oldest_us = INT64_MAX;
-    for (size_t i = 0; i < count; i++)
-        oldest_us = MIN(oldest_us, notes[i].noted_us);
-    for (struct noted_state *note = notes; note < notes + count; note++) {
+    EACH (note, notes, count)
+        oldest_us = MIN(oldest_us, note->noted_us);
+    EACH_MUTABLE (note, notes, count) {
         if ((note > notes && note[-1].journal == note->journal) || note->is_found || note->is_repeated)
             continue;
         const struct gap *gap = find_pruned(members, note->journal);
@@ -38,8 +35,7 @@ struct noted_state *members_find_start_after_cut(struct noted_state *first, cons
         first++;
     if (first == end || !first->cut_us || first->created_us <= cut->until_us || first->folded_us)
         return NULL;
-    for (const struct pod_outage *outage = notes->outages; outage < notes->outages + notes->outage_count;
-         outage++)
+    EACH (outage, notes->outages, notes->outage_count)
         if (outage->up_us >= cut->until_us && outage->down_us <= first->noted_us &&
             str_equal(outage->pod, first->pod) && str_equal(outage->namespace, first->namespace))
             return NULL;
@@ -49,8 +45,7 @@ struct noted_state *members_find_start_after_cut(struct noted_state *first, cons
 /* Returns 0 if no outage was noted between the cut and this note. */
 static int find_replicas_before(const struct noted_state *own, const struct notes *notes)
 {
-    for (const struct pod_outage *outage = notes->outages; outage < notes->outages + notes->outage_count;
-         outage++)
+    EACH (outage, notes->outages, notes->outage_count)
         if (outage->noted_us >= own->cut_us && outage->noted_us < own->since_us - SLACK_US &&
             outage->replicas > 0 && str_equal(outage->owner, own->owner) &&
             str_equal(outage->namespace, own->namespace))

@@ -63,7 +63,7 @@ static void say_journals(struct review *review)
             say(review, "Warning: %s", meta->notice);
     }
     const struct audit_filter *scope = &review->scope;
-    int64_t earliest_us = scope->since_us ? scope->since_us : scope->until_us;
+    int64_t earliest_us = scope->since_us ?: scope->until_us;
     bool is_reconstructed = review_has_past(review) && !review_has_other_kinds(review);
     if (!review->is_about_operation && earliest_us && earliest_us < created_us && !is_reconstructed)
         say_gap(review, earliest_us, created_us,
@@ -108,16 +108,11 @@ static bool is_old(const struct whole_operation *operation)
     return has_details && !operation->is_recorded;
 }
 
-static bool has_members(const struct review *review, const char *namespace, const char *owner)
-{
-    return members_find_workload(&review->incidents.members, namespace, owner) != NULL;
-}
-
 static void say_components(struct review *review)
 {
     bool has_gitlab = str_equal(review->scope.object, "GitLabCore") || review->notes.components.count > 0;
-    for (size_t i = 0; review_is_wide(review) && i < review->operation_count; i++)
-        has_gitlab |= owner_is_gitlabcore(review->operations[i].owner);
+    EACH (operation, review->operations, review->operation_count)
+        has_gitlab |= review_is_wide(review) && owner_is_gitlabcore(operation->owner);
     if (!has_gitlab)
         return;
     review->lacks_components = !components_are_recorded(review->audit, &review->scope);
@@ -138,15 +133,15 @@ static void say_operations(struct review *review)
     bool is_watched = review_is_wide(review) || has_states ||
                       journal_object_matches(review->scope.object, "NeoSet") ||
                       journal_object_matches(review->scope.object, "Pod");
-    for (size_t i = 0; i < review->operation_count; i++) {
-        const struct whole_operation *operation = &review->operations[i];
+    EACH (operation, review->operations, review->operation_count) {
         old += is_old(operation);
         found += operation->observed.is_found &&
                  (operation == review->focus || !operation_is_installation(operation));
         is_watched |= operation->observed.is_set;
-        has_other_kinds |= review_is_wide(review) && !str_equal(operation->record.object, "NeoSet") &&
-                           !operation->observed.is_set &&
-                           !has_members(review, operation->record.namespace, operation->owner);
+        has_other_kinds |=
+            review_is_wide(review) && !str_equal(operation->record.object, "NeoSet") &&
+            !operation->observed.is_set &&
+            !members_find_workload(&review->incidents.members, operation->record.namespace, operation->owner);
         handed_over += str_equal(operation->record.outcome, OUTCOME_HANDED_OVER);
     }
     review->lacks_outages =

@@ -30,8 +30,9 @@ static bool compare_step(void *context, const struct journal_step_record *step)
 {
     struct comparison *comparison = context;
     const struct journal_entry *intent = &step->intent;
-    for (size_t i = 0; intent->uid && i < comparison->review->operation_count; i++) {
-        const struct whole_operation *other = &comparison->review->operations[i];
+    if (!intent->uid)
+        return true;
+    EACH (other, comparison->review->operations, comparison->review->operation_count) {
         const char *identity = json_str(other->detail, HISTORY_IDENTITY);
         if (!identity || cluster_of(other) || !str_equal(other->record.object, intent->object) ||
             !str_equal(other->record.name, intent->name) ||
@@ -61,8 +62,7 @@ static int choose_cluster(const struct review *review, struct part_ref asked, co
 {
     enum relevance best = UNKNOWN;
     const struct whole_operation *subject = review_find_operation(review, asked);
-    for (size_t i = 0; i < review->operation_count; i++) {
-        const struct whole_operation *operation = &review->operations[i];
+    EACH (operation, review->operations, review->operation_count) {
         struct comparison comparison = {review, UNKNOWN};
         if (!cluster_of(operation))
             continue;
@@ -84,7 +84,10 @@ static int choose_cluster(const struct review *review, struct part_ref asked, co
 
 static bool is_only_in_own_journals(const struct whole_operation *operation)
 {
-    return !ANY(part, operation->parts, operation->part_count, !part->journal->is_implicit);
+    EACH (part, operation->parts, operation->part_count)
+        if (!part->journal->is_implicit)
+            return false;
+    return true;
 }
 
 int review_keep_one_cluster(struct review *review, struct part_ref asked, const char *known,
@@ -105,15 +108,14 @@ int review_keep_one_cluster(struct review *review, struct part_ref asked, const 
             review->operations[kept++] = *operation;
             continue;
         }
-        if (operation->journal->is_implicit) {
-            operation_done(operation);
-            continue;
+        if (!operation->journal->is_implicit) {
+            struct phrase id = audit_id_text(review->audit, operation->journal, operation->record.id);
+            free(caveat);
+            caveat =
+                xasprintf("Operations of neosetctl in another cluster are left out (%zu). For a report on "
+                          "the newest, at %s, ask for operation %s",
+                          ++foreign, address, id.text);
         }
-        struct phrase id = audit_id_text(review->audit, operation->journal, operation->record.id);
-        free(caveat);
-        caveat = xasprintf("Operations of neosetctl in another cluster are left out (%zu). For a report on "
-                           "the newest, at %s, ask for operation %s",
-                           ++foreign, address, id.text);
         operation_done(operation);
     }
     review->operation_count = kept;

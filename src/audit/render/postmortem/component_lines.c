@@ -32,10 +32,9 @@ static char *write_text(const struct component_down *down)
 static void add_others(struct document *document, const struct review *review,
                        const struct incident *incident, const struct component_down *worst)
 {
-    const struct components_noted *all = &review->incidents.notes.components;
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     size_t count = 0;
-    for (const struct component_down *down = all->downs; down < all->downs + all->count; down++) {
+    EACH (down, review->incidents.notes.components.downs, review->incidents.notes.components.count) {
         if (down == worst || !down->is_incident || !component_is_during(incident, down) ||
             count++ >= OTHERS_NAMED)
             continue;

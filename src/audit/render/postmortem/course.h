@@ -71,8 +71,6 @@ static inline struct course_row *course_add_row(struct course *course, enum cour
     return APPEND(course->rows, course->count, row);
 }
 
-/* Oldest first. */
-int course_rows_compare(const struct course_row *left, const struct course_row *right);
 /* Whether the incident's start is known well enough to say how long before it an edit came. */
 bool course_has_known_start(const struct course *course);
 

@@ -48,8 +48,8 @@ static void add_end(struct document *document, const struct review *review, cons
 /* That phase is in bold, unless even it is too brief to be a problem. */
 static bool is_longest(const struct course_row *row, const struct course_phase *phase)
 {
-    for (size_t i = 0; i < row->phase_count; i++)
-        if (row->phases[i].took.most_us > phase->took.most_us)
+    EACH (other, row->phases, row->phase_count)
+        if (other->took.most_us > phase->took.most_us)
             return false;
     return phase->took.most_us >= LONG_PHASE_US;
 }
@@ -57,15 +57,15 @@ static bool is_longest(const struct course_row *row, const struct course_phase *
 static void add_phases(struct document *document, const struct course_row *row)
 {
     const char *before = "";
-    for (size_t i = 0; i < row->phase_count; i++, before = "<br>") {
+    EACH (phase, row->phases, row->phase_count) {
         document_field(document, "");
-        const struct course_phase *phase = &row->phases[i];
         CLEANUP_FREE char *took = spread_text(phase->took, BOUND_EXACT);
         document_markup(document, is_longest(row, phase) ? "<p class=\"longest\">" : "<p>", before);
         document_text(document, "%s %s", took, phase_words(phase->kind));
         document_markup(document, "<span>", "");
         document_text(document, "%s%s", *phase->evidence ? ": " : "", phase->evidence);
         document_markup(document, "</span></p>", "");
+        before = "<br>";
     }
     if (!*row->failures)
         return;
@@ -135,11 +135,14 @@ static void add_states(struct document *document, const struct review *review,
     }
 }
 
-static void add_component(struct document *document, const struct review *review, const struct course_row *row)
+static void add_component(struct document *document, const struct review *review,
+                          const struct course_row *row)
 {
     const struct component_down *down = row->component;
-    CLEANUP_FREE char *end = down->is_ongoing ? xstrdup(row->end)
-        : xasprintf("%s%s %s", row->end, down->last->end ? " by" : "; last noted at", phrase_time(review, row->until_us).text);
+    CLEANUP_FREE char *end = down->is_ongoing
+                                 ? xstrdup(row->end)
+                                 : xasprintf("%s%s %s", row->end, down->last->end ? " by" : "; last noted at",
+                                             phrase_time(review, row->until_us).text);
     struct phrase since = phrase_time(review, row->since_us), length = {"an unknown time"};
     if (row->took.most_us >= US_PER_S)
         length = phrase_duration(row->took.most_us, row->bound);
@@ -167,7 +170,8 @@ static void add_between(struct document *document, const struct course *course, 
     document_markup(document, is_edit && !row->is_earlier ? "<tr class=\"change\">" : "<tr>", "| ");
     document_markup(document, "<td class=\"short\">", "");
     document_text(document, "%s", start);
-    document_markup(document, course->has_components ? "</td><td colspan=\"4\">" : "</td><td colspan=\"5\">", " | ");
+    document_markup(document, course->has_components ? "</td><td colspan=\"4\">" : "</td><td colspan=\"5\">",
+                    " | ");
     document_markup(document, is_edit ? "◆ " : "", is_edit ? "◆ | " : "| ");
     add_what(document, course, row);
     document_markup(document, "</td></tr>\n", course->has_components ? " | | |\n" : " | | | |\n");
@@ -176,13 +180,14 @@ static void add_between(struct document *document, const struct course *course, 
 void postmortem_course(struct document *document, const struct course *course)
 {
     static const char *const of_pods[] = {"Began", "Pod", "What happened", "Down for", "Where the time went",
-                                         "End",   NULL};
-    static const char *const of_components[] = {"Began", "Component", "What was seen", "Short for", "End", NULL};
+                                          "End",   NULL};
+    static const char *const of_components[] = {"Began",     "Component", "What was seen",
+                                                "Short for", "End",       NULL};
     if (course->count == 0)
         return;
     document_markup(document, "<div class=\"course\">", "");
     document_table(document, course->has_components ? of_components : of_pods);
-    for (const struct course_row *row = course->rows; row < course->rows + course->count; row++) {
+    EACH (row, course->rows, course->count) {
         if (row->component)
             add_component(document, course->review, row);
         else if (document->is_terminal)

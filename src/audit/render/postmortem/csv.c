@@ -186,8 +186,8 @@ void postmortem_print_events(const struct review *review)
 {
     struct table table = events_table(review);
     print_rows(review, &table, review->audit->out);
-    for (size_t i = 0; i < review->caveat_count; i++)
-        audit_say(review->audit, "%s", review->caveats[i]);
+    EACH (caveat, review->caveats, review->caveat_count)
+        audit_say(review->audit, "%s", *caveat);
 }
 
 /* An existing file is replaced only by a complete one. Without a table, it gets the sheet. */
@@ -265,8 +265,10 @@ int postmortem_write_tables(const struct review *review, const char *directory, 
          restart_row},
         {"gaps", {gap_columns, ARRAY_SIZE(gap_columns)}, review->caveat_count, gap_row},
     };
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(tables); i++)
-        r = write_in(directory, review, &tables[i], err);
-    return r;
+    EACH (table, tables, ARRAY_SIZE(tables)) {
+        int r = write_in(directory, review, table, err);
+        if (r < 0)
+            return r;
+    }
+    return 0;
 }

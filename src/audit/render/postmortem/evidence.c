@@ -93,14 +93,12 @@ static char *readiness_text(const struct review *review, const struct census *ce
 
 char *evidence_headline(const struct review *review)
 {
-    const struct members *members = &review->incidents.members;
     CLEANUP_JSON cJSON *unready = json_new_array();
     struct census census = {.unready = unready};
-    for (const struct workload *each = members->workloads;
-         each < members->workloads + members->workload_count; each++)
-        if (each->own.items &&
-            (!review->scope.namespace || str_equal(review->scope.namespace, each->namespace)))
-            count_pods(review, each, &census);
+    EACH (workload, review->incidents.members.workloads, review->incidents.members.workload_count)
+        if (workload->own.items &&
+            (!review->scope.namespace || str_equal(review->scope.namespace, workload->namespace)))
+            count_pods(review, workload, &census);
     const struct workload_time time = evidence_time(review);
     const char *name = review->scope.name
                            ?: census.workloads == 1 ? owner_name(census.workload->owner)
@@ -214,18 +212,17 @@ static struct row *find_repeated(const struct rows *rows, const struct statement
 static struct rows fold(const struct statements *statements, enum folding folding)
 {
     struct rows rows = {0};
-    for (const struct statement *each = statements->items; each < statements->items + statements->count;
-         each++) {
-        struct row *row = find_repeated(&rows, each, folding);
+    EACH (statement, statements->items, statements->count) {
+        struct row *row = find_repeated(&rows, statement, folding);
         if (row) {
-            row->statement.count += each->count;
-            row->statement.last_us = MAX(row->statement.last_us, each->last_us);
+            row->statement.count += statement->count;
+            row->statement.last_us = MAX(row->statement.last_us, statement->last_us);
         } else {
-            row = APPEND(rows.items, rows.count, (struct row){*each, json_new_array()});
+            row = APPEND(rows.items, rows.count, (struct row){*statement, json_new_array()});
         }
 
-        if (each->pod && !json_has_str(row->pods, each->pod))
-            json_append_str(row->pods, each->pod);
+        if (statement->pod && !json_has_str(row->pods, statement->pod))
+            json_append_str(row->pods, statement->pod);
     }
     return rows;
 }

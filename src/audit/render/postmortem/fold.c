@@ -30,9 +30,8 @@ static bool is_routine(const struct event *event)
         return false;
     if (is_by_user || event->ends_in_place) /* only its row says why the rollout went on with new pods */
         return false;
-    EACH (tally, tallies, ARRAY_SIZE(tallies))
-        if (event->type == tally->type)
-            return true;
+    if (ANY(tally, tallies, ARRAY_SIZE(tallies), tally->type == event->type))
+        return true;
     return event->type == EVENT_POD_DOWN || event->type == EVENT_HOOK_STARTED ||
            event->type == EVENT_POD_SCHEDULED || event->type == EVENT_POD_READY ||
            event->type == EVENT_POD_GONE;
@@ -46,17 +45,13 @@ struct item {
 
 static int compare_objects(const struct item *left, const struct item *right)
 {
-    int order = COMPARE(left->period, right->period);
-    if (order == 0)
-        order = strcmp(text_or(left->event->owner, ""), text_or(right->event->owner, ""));
-    return order ? order : strcmp(text_or(left->event->namespace, ""), text_or(right->event->namespace, ""));
+    return COMPARE(left->period, right->period) ?: events_compare_workloads(left->event, right->event);
 }
 
 static int by_object_then_time(const void *a, const void *b)
 {
     const struct item *left = a, *right = b;
-    int order = compare_objects(left, right);
-    return order ? order : COMPARE(left->event, right->event);
+    return compare_objects(left, right) ?: COMPARE(left->event, right->event);
 }
 
 static void add_tally(struct buf *text, const struct tally *tally, const struct item *run, size_t length)

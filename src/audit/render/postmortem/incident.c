@@ -12,11 +12,6 @@
 
 enum { OTHERS_NAMED = 4, COURSES_SHOWN = 5, INCIDENTS_SHOWN = 20 };
 
-static struct phrase between(int64_t since_us, int64_t until_us)
-{
-    return phrase_duration(until_us - since_us, BOUND_EXACT);
-}
-
 /* One way in which a workload fell short, and for how long. */
 struct harm {
     const char *headline, *fact;
@@ -34,9 +29,9 @@ static size_t find_harms(const struct review *review, const struct incident *inc
     enum bound bound =
         bound_sum(impact->bound, bound_at_least_if(lacks_outages || bound_may_be_longer(incident->bound)));
     bool is_stalled = false;
-    for (const struct sign *each = incident->signs; each < incident->signs + incident->sign_count; each++)
-        is_stalled |= each->is_stall && each->time.since_us - incident->time.since_us < US_PER_S &&
-                      incident->time.until_us - each->time.until_us < US_PER_S;
+    EACH (sign, incident->signs, incident->sign_count)
+        is_stalled |= sign->is_stall && sign->time.since_us - incident->time.since_us < US_PER_S &&
+                      incident->time.until_us - sign->time.until_us < US_PER_S;
     const struct harm all[HARM_KINDS] = {
         {"had too many primaries", "too many primaries", incident->overlap_us, incident->bound},
         {"was down", "no Ready pod", impact->none_ready_us, bound},
@@ -46,9 +41,9 @@ static size_t find_harms(const struct review *review, const struct incident *inc
         {is_stalled ? "was stalled" : "had a problem", NULL,
          incident->time.until_us - incident->time.since_us, incident->bound}};
     size_t count = 0;
-    for (size_t i = 0; i < HARM_KINDS; i++)
-        if (all[i].duration_us > 0)
-            ret[count++] = all[i];
+    EACH (harm, all, HARM_KINDS)
+        if (harm->duration_us > 0)
+            ret[count++] = *harm;
     return count;
 }
 
@@ -91,7 +86,7 @@ char *incident_headline(const struct review *review, const struct incident *inci
 /* Follows each statement that no outage was seen. */
 static const char *gap_clause(const struct review *review, const struct incident *incident)
 {
-    for (const struct gap *gap = review->gaps; gap < review->gaps + review->gap_count; gap++)
+    EACH (gap, review->gaps, review->gap_count)
         if (gap_touches(gap, &incident->time) && gap_concerns(gap, incident->time.owner))
             return ", but the record has a gap";
     return "";
@@ -143,11 +138,11 @@ static void add_kept_volumes(struct document *document, const struct incident *i
 {
     size_t kept = 0, grown = 0;
     int64_t until_us = incident->time.until_us;
-    for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++) {
-        const struct noted_states *member = &incident->workload->members[i];
+    EACH (member, incident->workload->members, incident->workload->member_count) {
         const struct noted_state *before = states_at(member, incident->time.since_us - 1);
-        for (size_t k = 0; before && k < before->volume_count; k++) {
-            const struct member_volume *old = &before->volumes[k];
+        if (!before)
+            continue;
+        EACH (old, before->volumes, before->volume_count) {
             const struct member_volume *now = state_find_volume(states_at(member, until_us), old->claim);
             if (old->volume && (!now || now->is_terminating || !str_equal(old->volume, now->volume)))
                 return;
@@ -302,7 +297,8 @@ void postmortem_incidents(struct document *document, const struct review *review
         document_cell(document, "%.*s", phrase_fact_length(sign), sign);
         if (incident->change)
             document_cell(document, "%s earlier: %s",
-                          between(incident->change->time.since_us, time->since_us).text, change);
+                          phrase_duration(time->since_us - incident->change->time.since_us, BOUND_EXACT).text,
+                          change);
         else
             document_cell(document, "none recorded");
         document_cell(document, "%s%s%s",

@@ -55,11 +55,10 @@ static struct choice *choose(const struct review *review, size_t *ret_count)
     const struct members *members = &review->incidents.members;
     struct choice *all = xcalloc(members->noted.log_count + 1, sizeof *all);
     size_t count = 0;
-    EACH (log, members->noted.logs, members->noted.log_count) {
+    EACH (log, members->noted.logs, members->noted.log_count)
         if (filter_covers(&review->scope, log->owner, "Pod", log->log.pod) &&
             review_overlaps(review, log->log.at_us, log->log.at_us + US_PER_S))
             all[count++] = (struct choice){log, rank_of(review, log), false};
-    }
     SORT(all, count, by_container);
     for (size_t i = 1; i + 1 < count; i++)
         all[i].is_repeat = compare_containers(&all[i - 1], &all[i + 1]) == 0;

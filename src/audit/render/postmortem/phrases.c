@@ -68,6 +68,6 @@ const char *phrase_outcome(const struct review *review, const struct whole_opera
 char *phrase_object(const struct review *review, const char *kind, const char *namespace, const char *name)
 {
     bool shows_namespace = !review->scope.namespace && namespace && *namespace;
-    return xasprintf("%s%s%s%s%s", kind ? kind : "", kind ? "/" : "", name, shows_namespace ? " in " : "",
+    return xasprintf("%s%s%s%s%s", kind ?: "", kind ? "/" : "", name, shows_namespace ? " in " : "",
                      shows_namespace ? namespace : "");
 }

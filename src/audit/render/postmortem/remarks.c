@@ -81,9 +81,8 @@ void answer_say_lost_pvcs(struct answer *answer, const struct review *review)
 
 void answer_say_stops(struct answer *answer, const struct review *review)
 {
-    const struct members *members = &review->incidents.members;
     size_t shown = 0;
-    EACH (workload, members->workloads, members->workload_count) {
+    EACH (workload, review->incidents.members.workloads, review->incidents.members.workload_count) {
         for (size_t k = workload->down_count; k-- > 0;) {
             const struct workload_down *stop = &workload->downs[k];
             bool is_for_good = stop->kind == WORKLOAD_DELETED && !stop->wanted_us;
@@ -130,8 +129,8 @@ static void say_lost_node(struct answer *answer, const struct review *review, co
     bool is_lost = false;
     EACH (sign, incident->signs, incident->sign_count)
         is_lost |= str_equal(sign->reason, HISTORY_REASON_NODE_LOST);
-    for (size_t i = 0; !review->worst && i < review->notes.failover_count; i++)
-        is_lost |= str_equal(review->notes.failovers[i].reason, HISTORY_REASON_NODE_LOST);
+    EACH (failover, review->notes.failovers, review->notes.failover_count)
+        is_lost |= !review->worst && str_equal(failover->reason, HISTORY_REASON_NODE_LOST);
     if (is_lost)
         answer_say(answer,
                    "The times omit the 40 to 50 s that Kubernetes usually takes to notice a lost node");
@@ -156,11 +155,11 @@ static void say_gaps(struct answer *answer, const struct review *review, const s
     for (size_t i = 0; i < review->gap_count; i++)
         if (gap_touches(&review->gaps[i], time))
             answer_say(answer, "%s", review->gap_texts[i]);
-    const struct restarts *restarts = &review->chronology.restarts;
-    for (size_t i = 0, shown = 0; owner_is_statefulset(time->owner) && i < restarts->count; i++) {
-        const struct gap gap = {.since_us = restarts->items[i].since_us,
-                                .until_us = restarts->items[i].until_us};
-        if (gap_touches(&gap, time) && !restarts->items[i].skips_leader && shown++ < EVENTS_SHOWN)
+    size_t shown = 0;
+    EACH (restart, review->chronology.restarts.items, review->chronology.restarts.count) {
+        const struct gap gap = {.since_us = restart->since_us, .until_us = restart->until_us};
+        if (owner_is_statefulset(time->owner) && gap_touches(&gap, time) && !restart->skips_leader &&
+            shown++ < EVENTS_SHOWN)
             answer_say(
                 answer,
                 "The recording was interrupted from %s to %s, so brief changes in that time can be missing",
@@ -251,10 +250,10 @@ void postmortem_caveats(struct document *document, const struct review *review)
     if (!document->is_terminal)
         document_heading(document, "Gaps in the record");
     document_markup(document, "<ul>\n", "\n");
-    for (size_t i = 0; i < review->caveat_count; i++) {
+    EACH (caveat, review->caveats, review->caveat_count) {
         document_markup(document, "<li>", "- ");
         document_field(document, "gap");
-        document_text(document, "%s.", review->caveats[i]);
+        document_text(document, "%s.", *caveat);
         document_markup(document, "</li>\n", "\n");
     }
     document_markup(document, "</ul></aside>\n", "");

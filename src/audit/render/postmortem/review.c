@@ -31,17 +31,14 @@ static enum severity severity_class(const struct whole_operation *event)
         return SEVERITY_NOTABLE;
     if (event->is_edit || event->observed.is_found)
         return SEVERITY_EDIT;
-    return IS_ONE_OF(kind, "hooks", "cleanup") || str_equal(kind, "settings") ? SEVERITY_SECONDARY
-                                                                              : SEVERITY_ROUTINE;
+    return IS_ONE_OF(kind, "hooks", "cleanup", "settings") ? SEVERITY_SECONDARY : SEVERITY_ROUTINE;
 }
 
 /* Positive if a matters more: by the kind of harm, then by outage, then the newer. */
 static int compare_severity(const struct whole_operation *a, const struct whole_operation *b)
 {
-    int order = COMPARE(severity_class(a), severity_class(b));
-    if (order == 0)
-        order = COMPARE(a->outage_us, b->outage_us);
-    return order ? order : operations_compare(a, b);
+    int order = COMPARE(severity_class(a), severity_class(b)) ?: COMPARE(a->outage_us, b->outage_us);
+    return order ?: operations_compare(a, b);
 }
 
 size_t review_rank(const struct review *review, const struct whole_operation *operation)
@@ -53,16 +50,10 @@ size_t review_rank(const struct review *review, const struct whole_operation *op
     return rank;
 }
 
-static int compare_workloads(const struct event *left, const struct event *right)
-{
-    return strcmp(left->owner ?: "", right->owner ?: "")
-               ?: strcmp(left->namespace ?: "", right->namespace ?: "");
-}
-
 static int by_workload(const void *a, const void *b)
 {
     const struct event *left = *(const struct event *const *)a, *right = *(const struct event *const *)b;
-    return compare_workloads(left, right) ?: COMPARE(left, right);
+    return events_compare_workloads(left, right) ?: COMPARE(left, right);
 }
 
 void review_index_events(struct review *review)
@@ -80,8 +71,8 @@ const struct event *const *review_events_of(const struct review *review, const c
     const struct event key = {.namespace = namespace, .owner = owner};
     const struct event *const *all = review->by_workload;
     size_t count = review->chronology.events.count;
-    *ret_end = all + COUNT_LEADING(all, count, each, compare_workloads(*each, &key) <= 0);
-    return all + COUNT_LEADING(all, count, each, compare_workloads(*each, &key) < 0);
+    *ret_end = all + COUNT_LEADING(all, count, each, events_compare_workloads(*each, &key) <= 0);
+    return all + COUNT_LEADING(all, count, each, events_compare_workloads(*each, &key) < 0);
 }
 
 bool review_is_ongoing(const struct review *review, int64_t until_us)
@@ -97,20 +88,19 @@ bool review_is_ongoing(const struct review *review, int64_t until_us)
 
 const struct whole_operation *review_find_operation(const struct review *review, struct part_ref part)
 {
-    for (size_t i = 0; part.id != 0 && i < review->operation_count; i++)
-        if (operation_has_part(&review->operations[i], part))
-            return &review->operations[i];
-    return NULL;
+    return part.id ? FIND(each, review->operations, review->operation_count, operation_has_part(each, part))
+                   : NULL;
 }
 
 bool review_is_of_focus(const struct review *review, const struct event *event)
 {
     const struct whole_operation *focus = review->focus;
-    if (focus && !focus->is_unplanned)
+    if (!focus)
+        return false;
+    if (!focus->is_unplanned)
         return event->operation.journal == focus->journal && event->operation.id == focus->record.id;
-    for (size_t i = 0; focus && i < focus->notes.trouble_count; i++)
-        if (focus->notes.troubles[i].at_us == event->at_us &&
-            str_equal(focus->notes.troubles[i].name, event->name))
+    EACH (trouble, focus->notes.troubles, focus->notes.trouble_count)
+        if (trouble->at_us == event->at_us && str_equal(trouble->name, event->name))
             return true;
     return false;
 }

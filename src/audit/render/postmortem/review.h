@@ -150,8 +150,7 @@ static inline int64_t review_end_us(const struct review *review, const struct wh
         return operation_overlap(operation)->until_us;
     if (operation->is_unplanned)
         return MAX(record->begun_us, notes->outage_count ? notes->outages[notes->outage_count - 1].up_us : 0);
-    return MAX(record->begun_us,
-               record->ended_us ? record->ended_us : audit_known_until_us(review->audit, last));
+    return MAX(record->begun_us, record->ended_us ?: audit_known_until_us(review->audit, last));
 }
 
 /* The events of a workload, or for NULL those that concern all, oldest first. Returns the first, and sets the

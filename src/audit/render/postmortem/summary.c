@@ -10,7 +10,6 @@
 #include "audit/render/report/sorted_rows.h"
 #include "audit/tell/components.h"
 #include "audit/tell/incidents.h"
-#include "audit/tell/wording.h"
 
 enum { WHAT_BYTES = 100 };
 enum { WHEN, NAMESPACE, WORKLOAD, POD, WHAT, WHO, SECONDS, BOUND, WHERE, HOW_ENDED, ENDED, KIND, COLUMNS };
@@ -91,9 +90,9 @@ static char *result_text(const struct action *action)
 static void add_edit(struct sorted_rows *rows, const struct course_row *row)
 {
     const struct action *longest = row->actions;
-    for (const struct action *each = row->actions; each < row->actions + row->action_count; each++)
-        if (!longest->is_rollout && (each->is_rollout || each->time.until_us > longest->time.until_us))
-            longest = each;
+    EACH (action, row->actions, row->action_count)
+        if (!longest->is_rollout && (action->is_rollout || action->time.until_us > longest->time.until_us))
+            longest = action;
     CLEANUP_FREE char *change = actions_short_text(row->actions, row->action_count);
     CLEANUP_FREE char *what = xasprintf("%s%s", change, row->text), *who = action_who(row->actions);
     CLEANUP_FREE char *result = result_text(longest);
@@ -105,7 +104,7 @@ static void add_edit(struct sorted_rows *rows, const struct course_row *row)
 static char *phases_text(const struct review *review, const struct course_row *row)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (const struct course_phase *phase = row->phases; phase < row->phases + row->phase_count; phase++)
+    EACH (phase, row->phases, row->phase_count)
         buf_addf(&text, "%s%s %s%s%s", text.length ? "; " : "",
                  phrase_duration(phase->took.most_us, BOUND_EXACT).text, phase_words(phase->kind),
                  *phase->evidence ? ": " : "", phase->evidence);
@@ -189,7 +188,7 @@ static void add_course(struct sorted_rows *rows, struct shown *shown, const stru
     struct course course = course_find(review, subject);
     bool is_on_page = !incident_is_range(subject) || subject == &review->range;
     size_t earlier = shown->count;
-    for (const struct course_row *row = course.rows; row < course.rows + course.count; row++) {
+    EACH (row, course.rows, course.count) {
         const struct shown_row key = {row->kind, row->since_us, row->pod, row->component};
         if (row->kind == COURSE_GAP || (row->is_earlier && !is_on_page) ||
             (earlier > 0 && bsearch(&key, shown->items, earlier, sizeof key, compare_shown)))
@@ -242,8 +241,7 @@ static void add_workloads(struct sorted_rows *rows, const struct review *review)
 {
     CLEANUP_FREE struct workload_time *all = NULL;
     size_t count = 0;
-    const struct events *events = &review->chronology.events;
-    for (const struct event *event = events->items; event < events->items + events->count; event++)
+    EACH (event, review->chronology.events.items, review->chronology.events.count)
         if (event->owner)
             APPEND(all, count,
                    (struct workload_time){.namespace = event->namespace ?: "", .owner = event->owner});
@@ -253,8 +251,8 @@ static void add_workloads(struct sorted_rows *rows, const struct review *review)
         APPEND(all, count, review->range.time);
     SORT(all, count, by_workload);
     DROP_REPEATS(all, count, by_workload);
-    for (size_t i = 0; i < count; i++)
-        add_workload(rows, review, all[i]);
+    EACH (workload, all, count)
+        add_workload(rows, review, *workload);
 }
 
 /* --- the rows of all workloads -------------------------------------------------------------------------- */
@@ -274,10 +272,9 @@ static void add_gaps(struct sorted_rows *rows, const struct review *review)
         int64_t since_us = MAX(gap->since_us, review->scope.since_us);
         add_gap(rows, since_us ?: gap->until_us ?: review->audit->now_us, gap->until_us, review->gap_texts[i]);
     }
-    for (const struct blank *blank = review->blanks; blank < review->blanks + review->blank_count; blank++)
+    EACH (blank, review->blanks, review->blank_count)
         add_gap(rows, blank->since_us, blank->until_us, blank->text);
-    const struct events *events = &review->chronology.events;
-    for (const struct event *event = events->items; event < events->items + events->count; event++)
+    EACH (event, review->chronology.events.items, review->chronology.events.count)
         if (event->type == EVENT_LEADER_CHANGED && event->has_duration)
             add_gap(rows, event->at_us - event->duration_us, event->at_us, event->message);
 }
@@ -285,14 +282,14 @@ static void add_gaps(struct sorted_rows *rows, const struct review *review)
 /* These have no durations; see statements.h. */
 static void add_statements(struct sorted_rows *rows, const struct review *review)
 {
-    EACH (each, review->statements.items, review->statements.count) {
-        CLEANUP_FREE char *what = each->count > 1
-                                      ? xasprintf("%s, %lld times", each->text, (long long)each->count)
-                                      : xstrdup(each->text);
+    EACH (statement, review->statements.items, review->statements.count) {
+        CLEANUP_FREE char *what =
+            statement->count > 1 ? xasprintf("%s, %lld times", statement->text, (long long)statement->count)
+                                 : xstrdup(statement->text);
         add_line(rows, (struct line){"evidence",
-                                     {each->namespace, each->owner, each->first_us,
-                                      each->count > 1 ? each->last_us : 0},
-                                     .pod = each->pod,
+                                     {statement->namespace, statement->owner, statement->first_us,
+                                      statement->count > 1 ? statement->last_us : 0},
+                                     .pod = statement->pod,
                                      .what = what});
     }
     const struct reconstruction *past = &review->incidents.notes.past;
@@ -311,7 +308,7 @@ static void add_quiet_time(struct sorted_rows *rows, const struct review *review
         time = (struct workload_time){review->focus->record.namespace, review->focus->owner, review->first_us,
                                       review->last_us};
     else if (review_is_wide(review) && review->workload_count != 1)
-        time.namespace = scope->namespace, time.owner = NULL;
+        time = (struct workload_time){scope->namespace, NULL, time.since_us, time.until_us};
     time.since_us = time.since_us ?: scope->since_us ?: review->known_until_us;
     time.until_us =
         time.until_us ?: MAX(time.since_us, MIN(scope->until_us ?: INT64_MAX, review->known_until_us));

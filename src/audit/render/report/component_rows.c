@@ -75,8 +75,7 @@ static void add_row(struct sorted_rows *rows, const struct incidents *incidents,
 void components_add_rows(struct sorted_rows *rows, const struct incidents *incidents,
                          const struct audit_filter *filter)
 {
-    const struct components_noted *all = &incidents->notes.components;
-    EACH (down, all->downs, all->count)
+    EACH (down, incidents->notes.components.downs, incidents->notes.components.count)
         if (component_down_matches(down, filter))
             add_row(rows, incidents, down);
 }

@@ -41,13 +41,11 @@ static int add_switchovers(struct audit *audit, const struct audit_filter *durin
 {
     struct notes notes;
     int r = notes_read_failovers_outside_rollouts(audit, during, &notes, err);
-    for (const struct failover *each = notes.failovers; each < notes.failovers + notes.failover_count;
-         each++) {
-        bool is_evicted = false;
-        EACH (eviction, repair->evictions, repair->eviction_count)
-            is_evicted |= str_equal(eviction->pod, each->from);
-        if (is_evicted && each->down_us >= during->since_us)
-            APPEND(repair->notes.failovers, repair->notes.failover_count, *each);
+    EACH (failover, notes.failovers, notes.failover_count) {
+        bool is_evicted = ANY(eviction, repair->evictions, repair->eviction_count,
+                              str_equal(eviction->pod, failover->from));
+        if (is_evicted && failover->down_us >= during->since_us)
+            APPEND(repair->notes.failovers, repair->notes.failover_count, *failover);
     }
     arena_merge(&repair->notes.arena, &notes.arena);
     notes_done(&notes);
@@ -149,11 +147,10 @@ void stories_add_summary(const struct stories *stories)
     if (operation->release)
         story_add_field(out, "release", "%s%s%s%s", operation->release,
                         reads_as_helms ? " of the pod template" : "",
-                        operation->from_release ? ", after " : "",
-                        operation->from_release ? operation->from_release : "");
+                        operation->from_release ? ", after " : "", operation->from_release ?: "");
     if (operation->cluster)
         story_add_field(out, "cluster", "%s at %s", operation->cluster,
-                        operation->server ? operation->server : "an unknown address");
+                        operation->server ?: "an unknown address");
     if (operation->changes)
         story_add_field(out, "changes", "%s", operation->changes);
     EACH (eviction, operation->evictions, operation->eviction_count)
@@ -169,8 +166,7 @@ void stories_add_summary(const struct stories *stories)
     if (operation->failures > 0)
         story_add_field(out, "failures", "%d", operation->failures);
     if (operation->recreations > 0)
-        story_add_field(out, "recreated", "%d %s", operation->recreations,
-                        operation->recreations == 1 ? "pod" : "pods");
+        story_add_field(out, "recreated", "%s", phrase_count((size_t)operation->recreations, "pod").text);
     if (operation->outage_us != NOT_KNOWN)
         story_add_field(out, "outage", "%s%s",
                         phrase_duration(operation->outage_us, operation->outage_bound).text,
@@ -186,9 +182,8 @@ void stories_add_summary(const struct stories *stories)
 
 char *story_edit_text(const struct whole_operation *edit)
 {
-    return xasprintf("%s%s%s%s%s", edit->record.kind, edit->actor ? " by " : "",
-                     edit->actor ? edit->actor : "", edit->changes ? ": " : "",
-                     edit->changes ? edit->changes : "");
+    return xasprintf("%s%s%s%s%s", edit->record.kind, edit->actor ? " by " : "", edit->actor ?: "",
+                     edit->changes ? ": " : "", edit->changes ?: "");
 }
 
 char *story_trouble_text(const struct noted_trouble *trouble)

@@ -3,13 +3,6 @@
 
 #include "journal/history.h"
 
-static bool keep_operation(void *context, const struct journal_operation_record *operation)
-{
-    struct story *story = context;
-    story->operation = record_copy_operation(operation);
-    return false;
-}
-
 static bool keep_entry(void *context, const struct journal_entry *entry)
 {
     struct story *story = context;
@@ -57,7 +50,7 @@ static int read_rows(struct story *story, int64_t operation, struct error **err)
 {
     struct journal_reader *reader = story->journal->reader;
     struct journal_operation_filter one = {.id = operation};
-    int r = journal_read_operations(reader, &one, keep_operation, story, err);
+    int r = journal_read_operations(reader, &one, record_take_operation, (void *)&story->operation, err);
     if (r == 0 && !story->operation)
         return error_set(err, ERROR_NOT_FOUND,
                          "no operation %lld: run `neoset-audit list` to see all operations",
@@ -105,9 +98,9 @@ static void place_runs(struct story *story)
         const struct journal_run_record *run = story->runs[i];
         story->run_base_us[i] = MAX(run->begun_us, last_us);
         last_us = story->run_base_us[i];
-        for (size_t j = 0; j < story->entry_count; j++)
-            if (story->entries[j]->run == run->run)
-                last_us = MAX(last_us, story->run_base_us[i] + story->entries[j]->mono_us);
+        EACH (entry, story->entries, story->entry_count)
+            if ((*entry)->run == run->run)
+                last_us = MAX(last_us, story->run_base_us[i] + (*entry)->mono_us);
     }
 }
 
@@ -115,8 +108,8 @@ static void place_parts(struct story *story)
 {
     story->begin_us = story_position_us(story, story->entries[0]);
     story->end_us = story->begin_us;
-    for (size_t i = 0; i < story->entry_count; i++)
-        story->end_us = MAX(story->end_us, story_position_us(story, story->entries[i]));
+    EACH (entry, story->entries, story->entry_count)
+        story->end_us = MAX(story->end_us, story_position_us(story, *entry));
     if (story->operation->ended_us == 0)
         story->end_us = MAX(story->end_us, story->audit->now_us);
     EACH_MUTABLE (part, story->parts, story->part_count) {
@@ -173,11 +166,11 @@ static void link_entries(struct story *story)
     size_t none = story->entry_count;
     story->next_entry = xcalloc(none + 1, sizeof *story->next_entry);
     story->is_loose = xcalloc(none + 1, sizeof *story->is_loose);
-    size_t *last = xcalloc(story->part_count + 1, sizeof *last);
-    struct story_part **open = xcalloc(story->part_count + 1, sizeof(struct story_part *));
+    CLEANUP_FREE size_t *last = xcalloc(story->part_count + 1, sizeof *last);
+    CLEANUP_FREE struct story_part **open = xcalloc(story->part_count + 1, sizeof(struct story_part *));
     size_t open_count = 0;
-    for (size_t i = 0; i < story->part_count; i++)
-        story->parts[i].first_entry = none;
+    EACH_MUTABLE (part, story->parts, story->part_count)
+        part->first_entry = none;
     for (size_t i = 0; i < none; i++) {
         struct story_part *part = part_of(story, story->entries[i], open, &open_count);
         story->next_entry[i] = none;
@@ -191,8 +184,6 @@ static void link_entries(struct story *story)
             story->next_entry[*slot] = i;
         *slot = i;
     }
-    free(open);
-    free(last);
 }
 
 int story_read(struct audit *audit, const struct audit_journal *journal, int64_t operation, struct story *ret,
@@ -213,13 +204,13 @@ int story_read(struct audit *audit, const struct audit_journal *journal, int64_t
 void story_done(struct story *story)
 {
     free(story->operation);
-    for (size_t i = 0; i < story->entry_count; i++)
-        free(story->entries[i]);
+    EACH (entry, story->entries, story->entry_count)
+        free(*entry);
     free(story->entries);
     free(story->next_entry);
     free(story->is_loose);
-    for (size_t i = 0; i < story->run_count; i++)
-        free(story->runs[i]);
+    EACH (run, story->runs, story->run_count)
+        free(*run);
     free(story->runs);
     free(story->run_base_us);
     EACH (part, story->parts, story->part_count) {
@@ -247,7 +238,7 @@ const char *story_part_outcome(const struct story_part *part)
     if (part->is_handed_over)
         return "failover";
     if (part->wait->has_end)
-        return part->wait->outcome ? part->wait->outcome : "ended";
+        return part->wait->outcome ?: "ended";
     return part->wait->held ? "held" : "waiting";
 }
 

@@ -40,6 +40,11 @@ struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit
     return audit_id_cell(audit, first.journal, first.id, memory);
 }
 
+struct sheet *audit_sheet_begin(const struct audit *audit, const struct audit_sheet *sheet)
+{
+    return sheet_begin(audit->out, &audit->look, sheet->columns, sheet->count);
+}
+
 void audit_row_done(struct audit_row *row)
 {
     free(row->from);
@@ -47,8 +52,7 @@ void audit_row_done(struct audit_row *row)
     free(STEAL(row->incident));
     free(STEAL(row->message));
     free(STEAL(row->response));
-    free(row->object);
-    row->object = NULL;
+    free(STEAL(row->object));
     free(STEAL(row->what_changed));
     free(STEAL(row->parts));
     free(STEAL(row->change));
@@ -69,7 +73,7 @@ static struct sheet_cell object_cell(const struct audit *audit, struct audit_row
         return cell_null();
     free(row->object);
     row->object =
-        xasprintf("%s/%s", audit->look.format == SHEET_SHORT ? short_kind(object) : object, name ? name : "");
+        xasprintf("%s/%s", audit->look.format == SHEET_SHORT ? short_kind(object) : object, name ?: "");
     return cell_text(row->object);
 }
 
@@ -119,14 +123,16 @@ static const struct sheet_column entry_columns[] = {
 };
 const struct audit_sheet audit_entry_sheet = {entry_columns, ARRAY_SIZE(entry_columns)};
 
-static enum sheet_tone tone_of_kind(enum journal_kind kind)
+static struct sheet_cell kind_cell(enum journal_kind kind)
 {
+    struct sheet_cell cell = cell_text(journal_kind_text(kind));
     if (kind == JOURNAL_APPLIED)
-        return TONE_GOOD;
-    if (kind == JOURNAL_REJECTED)
-        return TONE_BAD;
-    return journal_kind_is_outcome(kind) || kind == JOURNAL_UNKNOWN || kind == JOURNAL_LATE ? TONE_WARN
-                                                                                            : TONE_NONE;
+        cell.tone = TONE_GOOD;
+    else if (kind == JOURNAL_REJECTED)
+        cell.tone = TONE_BAD;
+    else if (journal_kind_is_outcome(kind) || kind == JOURNAL_UNKNOWN || kind == JOURNAL_LATE)
+        cell.tone = TONE_WARN;
+    return cell;
 }
 
 void audit_row_of_entry(const struct audit *audit, const struct audit_journal *journal,
@@ -135,7 +141,7 @@ void audit_row_of_entry(const struct audit *audit, const struct audit_journal *j
     const struct sheet_cell cells[ARRAY_SIZE(entry_columns)] = {
         audit_id_cell(audit, journal, entry->seq, &row->ids[0]),
         cell_number(entry->at_us),
-        cell_with_tone(cell_text(journal_kind_text(entry->kind)), tone_of_kind(entry->kind)),
+        kind_cell(entry->kind),
         audit_id_cell(audit, journal, entry->run, &row->ids[1]),
         cell_number(entry->epoch),
         cell_number(entry->mono_us),
@@ -277,10 +283,8 @@ const struct audit_sheet audit_operation_sheet = {operation_columns, OP_COLUMNS}
 static char *parts_text(const struct audit *audit, const struct whole_operation *operation)
 {
     struct buf text = BUF_INIT(operation->part_count * sizeof(struct phrase));
-    for (size_t i = 0; i < operation->part_count; i++) {
-        struct phrase id = audit_id_text(audit, operation->parts[i].journal, operation->parts[i].id);
-        buf_addf(&text, "%s%s", i > 0 ? " " : "", id.text);
-    }
+    EACH (part, operation->parts, operation->part_count)
+        buf_addf(&text, "%s%s", text.length ? " " : "", audit_id_text(audit, part->journal, part->id).text);
     return buf_take(&text);
 }
 
@@ -389,75 +393,51 @@ void audit_row_of_operation(const struct audit *audit, const struct whole_operat
 
 /* --- steps ------------------------------------------------------------------------------------------ */
 
-enum {
-    STEP_ID,
-    STEP_KEY,
-    STEP_STATE,
-    STEP_OPERATION,
-    STEP_RUN,
-    STEP_ACTION,
-    STEP_OBJECT,
-    STEP_NAMESPACE,
-    STEP_NAME,
-    STEP_UID,
-    STEP_VERSION,
-    STEP_BEGUN,
-    STEP_ENDED,
-    STEP_DURATION,
-    STEP_OUTCOME,
-    STEP_HTTP,
-    STEP_ATTEMPTS,
-    STEP_REASON,
-    STEP_OUTCOME_REASON,
-    STEP_VERSION_AFTER,
-    STEP_DIGEST,
-    STEP_AGE,
-    STEP_JOURNAL,
-    STEP_WHOLE,
-    STEP_WHAT,
-    STEP_COLUMNS
+static const struct sheet_column step_columns[] = {
+    COLUMN("step", "STEP", SHEET_ID, IN_ALL, 1, 1),
+    COLUMN("key", "KEY", SHEET_TEXT, IN_WIDE | IN_DATA, 14, 0),
+    COLUMN("state", "STATE", SHEET_TEXT, IN_ALL, 3, 0),
+    COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 2, 0),
+    COLUMN("run", "RUN", SHEET_ID, IN_WIDE | IN_DATA, 15, 0),
+    COLUMN("action", "ACTION", SHEET_TEXT, IN_ALL, 5, 3),
+    DATA("object", SHEET_TEXT),
+    COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL | IF_VARIED, 6, 5),
+    DATA("name", SHEET_TEXT),
+    COLUMN("uid", "UID", SHEET_TEXT, IN_WIDE | IN_DATA, 16, 0),
+    COLUMN("version", "VERSION", SHEET_TEXT, IN_WIDE | IN_DATA, 17, 0),
+    COLUMN("begun", "BEGUN", SHEET_TIME, IN_ALL, 4, 2),
+    COLUMN("ended", "ENDED", SHEET_TIME, IN_WIDE | IN_DATA, 18, 0),
+    DATA("duration_s", SHEET_DURATION),
+    COLUMN("outcome", "OUTCOME", SHEET_TEXT, IN_ALL, 8, 4),
+    COLUMN("http", "HTTP", SHEET_NUMBER, IN_ALL, 9, 0),
+    COLUMN("attempts", "ATTEMPTS", SHEET_NUMBER, IN_ALL, 10, 0),
+    COLUMN("reason", "REASON", SHEET_TEXT, IN_ALL, 12, 0),
+    COLUMN("outcome_reason", "ANSWER", SHEET_TEXT, IN_WIDE | IN_DATA, 13, 0),
+    DATA("version_after", SHEET_TEXT),
+    DATA("digest", SHEET_BYTES),
+    COLUMN("age_s", "AGE", SHEET_DURATION, IN_WIDE | IN_DATA, 11, 0),
+    DATA("journal", SHEET_TEXT),
+    DATA("whole_operation", SHEET_ID),
+    COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 7, 6),
 };
+const struct audit_sheet audit_step_sheet = {step_columns, ARRAY_SIZE(step_columns)};
 
-static const struct sheet_column step_columns[STEP_COLUMNS] = {
-    [STEP_ID] = COLUMN("step", "STEP", SHEET_ID, IN_ALL, 1, 1),
-    [STEP_KEY] = COLUMN("key", "KEY", SHEET_TEXT, IN_WIDE | IN_DATA, 14, 0),
-    [STEP_STATE] = COLUMN("state", "STATE", SHEET_TEXT, IN_ALL, 3, 0),
-    [STEP_OPERATION] = COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 2, 0),
-    [STEP_RUN] = COLUMN("run", "RUN", SHEET_ID, IN_WIDE | IN_DATA, 15, 0),
-    [STEP_ACTION] = COLUMN("action", "ACTION", SHEET_TEXT, IN_ALL, 5, 3),
-    [STEP_OBJECT] = DATA("object", SHEET_TEXT),
-    [STEP_NAMESPACE] = COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL | IF_VARIED, 6, 5),
-    [STEP_NAME] = DATA("name", SHEET_TEXT),
-    [STEP_UID] = COLUMN("uid", "UID", SHEET_TEXT, IN_WIDE | IN_DATA, 16, 0),
-    [STEP_VERSION] = COLUMN("version", "VERSION", SHEET_TEXT, IN_WIDE | IN_DATA, 17, 0),
-    [STEP_BEGUN] = COLUMN("begun", "BEGUN", SHEET_TIME, IN_ALL, 4, 2),
-    [STEP_ENDED] = COLUMN("ended", "ENDED", SHEET_TIME, IN_WIDE | IN_DATA, 18, 0),
-    [STEP_DURATION] = DATA("duration_s", SHEET_DURATION),
-    [STEP_OUTCOME] = COLUMN("outcome", "OUTCOME", SHEET_TEXT, IN_ALL, 8, 4),
-    [STEP_HTTP] = COLUMN("http", "HTTP", SHEET_NUMBER, IN_ALL, 9, 0),
-    [STEP_ATTEMPTS] = COLUMN("attempts", "ATTEMPTS", SHEET_NUMBER, IN_ALL, 10, 0),
-    [STEP_REASON] = COLUMN("reason", "REASON", SHEET_TEXT, IN_ALL, 12, 0),
-    [STEP_OUTCOME_REASON] = COLUMN("outcome_reason", "ANSWER", SHEET_TEXT, IN_WIDE | IN_DATA, 13, 0),
-    [STEP_VERSION_AFTER] = DATA("version_after", SHEET_TEXT),
-    [STEP_DIGEST] = DATA("digest", SHEET_BYTES),
-    [STEP_AGE] = COLUMN("age_s", "AGE", SHEET_DURATION, IN_WIDE | IN_DATA, 11, 0),
-    [STEP_JOURNAL] = DATA("journal", SHEET_TEXT),
-    [STEP_WHOLE] = DATA("whole_operation", SHEET_ID),
-    [STEP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 7, 6),
-};
-const struct audit_sheet audit_step_sheet = {step_columns, STEP_COLUMNS};
+static struct sheet_column *step_column(struct sheet_column *columns, const char *name)
+{
+    while (!str_equal(columns->name, name))
+        columns++;
+    return columns;
+}
 
 struct audit_sheet audit_open_step_sheet(struct sheet_column memory[static AUDIT_COLUMNS_MAX])
 {
     memcpy(memory, step_columns, sizeof step_columns);
-    memory[STEP_KEY].where = IN_ALL;
-    memory[STEP_AGE].where = IN_ALL;
-    memory[STEP_OUTCOME].where = IN_DATA;
-    memory[STEP_HTTP].where = IN_DATA;
-    memory[STEP_AGE].short_place = memory[STEP_BEGUN].short_place;
-    memory[STEP_STATE].short_place = memory[STEP_OUTCOME].short_place;
-    memory[STEP_BEGUN].short_place = 0;
-    return (struct audit_sheet){memory, STEP_COLUMNS};
+    step_column(memory, "key")->where = step_column(memory, "age_s")->where = IN_ALL;
+    step_column(memory, "outcome")->where = step_column(memory, "http")->where = IN_DATA;
+    step_column(memory, "age_s")->short_place = step_column(memory, "begun")->short_place;
+    step_column(memory, "state")->short_place = step_column(memory, "outcome")->short_place;
+    step_column(memory, "begun")->short_place = 0;
+    return (struct audit_sheet){memory, ARRAY_SIZE(step_columns)};
 }
 
 static const char *step_state(const struct journal_step_record *step)
@@ -472,34 +452,34 @@ void audit_row_of_step(const struct audit *audit, const struct audit_journal *jo
 {
     const struct journal_entry *intent = &step->intent;
     const struct journal_entry *outcome = step->has_outcome ? &step->outcome : NULL;
-    struct sheet_cell *cells = row->cells;
     const char *state = step_state(step);
-    cells[STEP_ID] = audit_id_cell(audit, journal, intent->seq, &row->ids[0]);
-    cells[STEP_KEY] = cell_text(step->key);
-    cells[STEP_STATE] = cell_with_tone(cell_text(state), outcome ? TONE_NONE : audit_tone_of(state));
-    cells[STEP_OPERATION] = audit_id_cell(audit, journal, intent->operation, &row->ids[1]);
-    cells[STEP_RUN] = audit_id_cell(audit, journal, intent->run, &row->ids[2]);
-    cells[STEP_ACTION] = cell_text(intent->action);
-    cells[STEP_OBJECT] = cell_text(intent->object);
-    cells[STEP_NAMESPACE] = cell_text(intent->namespace);
-    cells[STEP_NAME] = cell_text(intent->name);
-    cells[STEP_UID] = cell_text(intent->uid);
-    cells[STEP_VERSION] = cell_text(intent->version);
-    cells[STEP_BEGUN] = cell_number(intent->at_us);
-    cells[STEP_ENDED] = cell_number_or_null(outcome ? outcome->at_us : 0);
-    cells[STEP_DURATION] = outcome ? cell_number(outcome->at_us - intent->at_us) : cell_null();
-    cells[STEP_OUTCOME] = cell_text(outcome ? journal_kind_text(outcome->kind) : NULL);
-    cells[STEP_OUTCOME].tone = outcome ? tone_of_kind(outcome->kind) : TONE_NONE;
-    cells[STEP_HTTP] = cell_number_or_null(outcome ? outcome->http : 0);
-    cells[STEP_ATTEMPTS] = cell_number(step->attempts);
-    cells[STEP_REASON] = cell_text(intent->reason);
-    cells[STEP_OUTCOME_REASON] = cell_text(outcome ? outcome->reason : NULL);
-    cells[STEP_VERSION_AFTER] = cell_text(outcome ? outcome->version : NULL);
-    cells[STEP_DIGEST] = cell_bytes(intent->digest, SHA256_SIZE);
-    cells[STEP_AGE] = outcome ? cell_null() : cell_number(MAX(audit->now_us - intent->at_us, 0));
-    cells[STEP_JOURNAL] = journal_cell(journal);
-    cells[STEP_WHOLE] = whole_cell(audit, journal, intent, row);
-    cells[STEP_WHAT] = object_cell(audit, row, intent->object, intent->name);
+    const struct sheet_cell cells[ARRAY_SIZE(step_columns)] = {
+        audit_id_cell(audit, journal, intent->seq, &row->ids[0]),
+        cell_text(step->key),
+        cell_with_tone(cell_text(state), outcome ? TONE_NONE : audit_tone_of(state)),
+        audit_id_cell(audit, journal, intent->operation, &row->ids[1]),
+        audit_id_cell(audit, journal, intent->run, &row->ids[2]),
+        cell_text(intent->action),
+        cell_text(intent->object),
+        cell_text(intent->namespace),
+        cell_text(intent->name),
+        cell_text(intent->uid),
+        cell_text(intent->version),
+        cell_number(intent->at_us),
+        cell_number_or_null(outcome ? outcome->at_us : 0),
+        outcome ? cell_number(outcome->at_us - intent->at_us) : cell_null(),
+        outcome ? kind_cell(outcome->kind) : cell_text(NULL),
+        cell_number_or_null(outcome ? outcome->http : 0),
+        cell_number(step->attempts),
+        cell_text(intent->reason),
+        cell_text(outcome ? outcome->reason : NULL),
+        cell_text(outcome ? outcome->version : NULL),
+        cell_bytes(intent->digest, SHA256_SIZE),
+        outcome ? cell_null() : cell_number(MAX(audit->now_us - intent->at_us, 0)),
+        journal_cell(journal),
+        whole_cell(audit, journal, intent, row),
+        object_cell(audit, row, intent->object, intent->name)};
+    memcpy(row->cells, cells, sizeof cells);
 }
 
 /* --- waits ------------------------------------------------------------------------------------------ */

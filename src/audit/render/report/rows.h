@@ -37,6 +37,8 @@ struct audit_sheet {
     const struct sheet_column *columns;
     size_t count;
 };
+/* On the audit's output, in its format. */
+struct sheet *audit_sheet_begin(const struct audit *audit, const struct audit_sheet *sheet);
 extern const struct audit_sheet audit_entry_sheet;
 extern const struct audit_sheet audit_operation_sheet;
 extern const struct audit_sheet audit_step_sheet;

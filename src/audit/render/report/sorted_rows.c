@@ -77,7 +77,7 @@ void sorted_rows_add(struct sorted_rows *rows, struct row_order order, const str
     CLEANUP_BUF struct buf bytes = BUF_INIT(SIZE_MAX);
     for (size_t i = 0; i < ARRAY_SIZE(order.names); i++)
         buf_add(&bytes, order.names[i], strlen(order.names[i]) + 1);
-    for (const struct sheet_cell *cell = cells; cell < cells + rows->sheet->count; cell++) {
+    EACH (cell, cells, rows->sheet->count) {
         PRE(!cell->bytes);
         enum cell_type type = !cell->is_set ? CELL_NULL : cell->text ? CELL_TEXT : CELL_NUMBER;
         buf_add_char(&bytes, (char)(type + CELL_TYPES * cell->tone));
@@ -96,7 +96,7 @@ void sorted_rows_add(struct sorted_rows *rows, struct row_order order, const str
 static void read_cells(const struct kept_row *row, struct sheet_cell *cells, size_t count)
 {
     const char *next = after_text(after_text(row->bytes));
-    for (struct sheet_cell *cell = cells; cell < cells + count; cell++) {
+    EACH_MUTABLE (cell, cells, count) {
         enum cell_type type = *next % CELL_TYPES;
         *cell = (struct sheet_cell){.is_set = type != CELL_NULL, .tone = *next++ / CELL_TYPES};
         if (type == CELL_TEXT) {

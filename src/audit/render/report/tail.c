@@ -195,7 +195,7 @@ int audit_tail(struct audit *audit, const struct audit_filter *filter,
         r = read_cursor(&tail, options->cursor_text, err);
     if (r < 0)
         return r;
-    tail.sheet = sheet_begin(audit->out, &audit->look, audit_entry_sheet.columns, audit_entry_sheet.count);
+    tail.sheet = audit_sheet_begin(audit, &audit_entry_sheet);
     bool goes_on = true;
     r = deliver(&tail, &goes_on, err);
     if (r == 0 && goes_on && options->wait)

@@ -9,15 +9,11 @@
 #include <errno.h>
 #include <inttypes.h>
 
-enum { FOUND_PATH, FOUND_JOURNAL, FOUND_WHAT, FOUND_SEQ, FOUND_TEXT, FOUND_COLUMNS };
-
 /* As rows: one `verdict` a journal ("intact" or "broken"), one `head`, then findings and remarks. */
-static const struct sheet_column found_columns[FOUND_COLUMNS] = {
-    [FOUND_PATH] = {"path", "PATH", SHEET_TEXT, IN_ALL, 1, 0},
-    [FOUND_JOURNAL] = {"journal", "JOURNAL", SHEET_TEXT, IN_ALL, 2, 0},
-    [FOUND_WHAT] = {"what", "WHAT", SHEET_TEXT, IN_ALL, 3, 0},
-    [FOUND_SEQ] = {"seq", "SEQ", SHEET_NUMBER, IN_ALL, 4, 0},
-    [FOUND_TEXT] = {"text", "TEXT", SHEET_TEXT, IN_ALL, 5, 0},
+static const struct sheet_column found_columns[] = {
+    {"path", "PATH", SHEET_TEXT, IN_ALL, 1, 0}, {"journal", "JOURNAL", SHEET_TEXT, IN_ALL, 2, 0},
+    {"what", "WHAT", SHEET_TEXT, IN_ALL, 3, 0}, {"seq", "SEQ", SHEET_NUMBER, IN_ALL, 4, 0},
+    {"text", "TEXT", SHEET_TEXT, IN_ALL, 5, 0},
 };
 
 static void add_line(struct audit *audit, enum sheet_tone tone, const char *head, const char *text)
@@ -69,13 +65,9 @@ static void warn_of_library(struct audit *audit)
 static void add_found(struct sheet *sheet, const struct audit_journal *journal, const char *what, int64_t seq,
                       const char *text)
 {
-    struct sheet_cell cells[FOUND_COLUMNS] = {
-        [FOUND_PATH] = cell_text(journal->meta->path),
-        [FOUND_JOURNAL] = cell_text(journal->meta->journal_id),
-        [FOUND_WHAT] = cell_text(what),
-        [FOUND_SEQ] = cell_number_or_null(seq),
-        [FOUND_TEXT] = cell_text(text),
-    };
+    const struct sheet_cell cells[ARRAY_SIZE(found_columns)] = {
+        cell_text(journal->meta->path), cell_text(journal->meta->journal_id), cell_text(what),
+        cell_number_or_null(seq), cell_text(text)};
     sheet_row(sheet, cells);
 }
 
@@ -97,13 +89,11 @@ static size_t heads_for(const struct audit *audit, size_t index, const struct jo
                         size_t count, struct journal_head *ret)
 {
     size_t found = 0;
-    for (size_t i = 0; i < count; i++) {
-        size_t owner = 0;
-        for (size_t j = audit->count; j-- > 0;)
-            if (str_equal(audit->journals[j].meta->journal_id, heads[i].journal_id))
-                owner = j;
-        if (owner == index)
-            ret[found++] = heads[i];
+    EACH (head, heads, count) {
+        const struct audit_journal *owner =
+            FIND(each, audit->journals, audit->count, str_equal(each->meta->journal_id, head->journal_id));
+        if ((owner ?: audit->journals) == &audit->journals[index])
+            ret[found++] = *head;
     }
     return found;
 }
@@ -120,7 +110,7 @@ int audit_verify(struct audit *audit, const struct audit_verify_options *options
 {
     struct sheet *sheet = NULL;
     if (!sheet_is_table(&audit->look))
-        sheet = sheet_begin(audit->out, &audit->look, found_columns, FOUND_COLUMNS);
+        sheet = sheet_begin(audit->out, &audit->look, found_columns, ARRAY_SIZE(found_columns));
     CLEANUP_FREE struct journal_head *own = xcalloc(options->head_count + 1, sizeof *own);
     bool is_intact = true;
     int r = 0;

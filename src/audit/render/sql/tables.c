@@ -26,12 +26,11 @@ static const char *type_name(const struct audit *audit, enum sheet_type type)
 
 void tables_add_schema(const struct audit *audit, struct buf *sql)
 {
-    EACH (audit_export, audit_exports, audit_export_count) {
-        const struct audit_sheet *sheet = audit_export->sheet;
-        buf_addf(sql, "CREATE TABLE %s (", audit_export->name);
+    EACH (table, audit_exports, audit_export_count) {
+        const struct audit_sheet *sheet = table->sheet;
+        buf_addf(sql, "CREATE TABLE %s (", table->name);
         const char *separator = "";
-        for (const struct sheet_column *column = sheet->columns; column < sheet->columns + sheet->count;
-             column++) {
+        EACH (column, sheet->columns, sheet->count) {
             if (!(column->where & IN_DATA))
                 continue;
             const char *quote = sqlite3_keyword_check(column->name, (int)strlen(column->name)) ? "\"" : "";
@@ -120,8 +119,8 @@ static int fill_table(struct audit *audit, sqlite3 *db, const struct audit_expor
     if (r == 0 && insert.has_failed)
         r = tables_fail(db, err);
     sqlite3_finalize(insert.statement);
-    for (int i = 0; i < insert.count; i++)
-        buf_done(&insert.parameters[i].text);
+    EACH_MUTABLE (parameter, insert.parameters, insert.count)
+        buf_done(&parameter->text);
     return r;
 }
 
