@@ -82,6 +82,20 @@ static bool begins_creation(const struct whole_operation *operation)
            (str_equal(record->come_from, "0") || str_equal(record->come_from, record->go_to));
 }
 
+/* Example: `kubectl scale` leaves no time in the object. Made in a gap, its operation begins after that. */
+static int64_t find_gap_us(const struct members *members, const struct whole_operation *operation)
+{
+    int64_t found_us = operation->record.begun_us;
+    if (operation->changed_us || operation->requested_us || operation->journal->is_neosetctl ||
+        !json_get(operation->detail, HISTORY_CHANGES) || json_get(operation->detail, HISTORY_AFTER_US))
+        return 0;
+    EACH (gap, members->gaps, members->gap_count)
+        if (gap_concerns(gap, operation->owner) && gap->since_us < found_us &&
+            llabs(found_us - gap->until_us) < LIST_NOTES_US)
+            return gap->since_us;
+    return 0;
+}
+
 void actions_add_operation(struct incidents *incidents, const struct whole_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
@@ -123,6 +137,8 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
                         .hold = operation->hold,
                         .changed_us = operation->changed_us,
                         .operation = operation->parts[0]});
+    action->gap_us = find_gap_us(&incidents->members, operation);
+    action->has_completed_unseen = operation->observed.lacks_end && str_equal(record->outcome, "completed");
     transfers_describe(incidents, operation, action);
     bool adopts = str_equal(record->kind, "adopt") && action->transfer.way != WAY_TO_STATEFULSET;
     action->is_creation = begins_creation(operation) || adopts || action->transfer.way == WAY_TO_NEOSET ||

@@ -72,11 +72,11 @@ static inline bool sign_has_interval(const struct sign *sign)
 /* An action's part in an adoption, its undo or a resize; see transfers.h. */
 struct transfer {
     enum way way;
-    const char *old_uid;     /* of the set that was deleted, or NULL */
-    struct part_ref request; /* as in operation */
-    bool is_command;         /* the operation of whoever deleted that set */
-    bool is_arrival;         /* an operation of the new set */
-    bool is_twin;            /* the workload of the other kind has an action for the same transfer */
+    const char *old_uid;        /* of the set that was deleted, or NULL */
+    struct part_ref request;    /* as in operation */
+    bool is_command;            /* the operation of whoever deleted that set */
+    bool is_arrival;            /* an operation of the new set */
+    bool is_twin;               /* the workload of the other kind has an action for the same transfer */
     const struct action *first; /* that stands for it; only valid within transfers_join() */
 };
 
@@ -88,18 +88,20 @@ struct action {
     const char *release, *from_release, *chart;
     const char *from, *to;             /* of its record: images, or numbers of replicas */
     const char *old_image, *new_image; /* if it changed an image */
-    const char *sizes; /* of a resize: "data 1Gi → 2Gi" */
+    const char *sizes;                 /* of a resize: "data 1Gi → 2Gi" */
     int field_count;                   /* that it changed */
     bool is_edit, lacks_start;         /* as in operation */
     bool is_undo_command;              /* `neosetctl undo` */
     bool is_rolled_back;               /* by the next release */
     bool is_retry;                     /* it returns to an earlier revision, but is no rollback */
     const char *outcome;               /* NULL for a mere edit, and while it is open */
+    bool has_completed_unseen;         /* in a gap; it has no outcome then */
     bool is_repair, is_release, is_undo, is_creation;
     bool is_partial;              /* one of the operations for a GitLabCore's edit, or one attempt of them */
     bool is_deletion, keeps_pods; /* the latter of an orphan delete, and of the recreation after it */
     bool is_rollout, is_found;
     bool is_undated;          /* it can have been any time after its since_us */
+    int64_t gap_us;           /* nothing dates it: the start of the gap after which it was found; else 0 */
     const char *revision;     /* the name of its ControllerRevision, if recorded */
     int64_t number, restores; /* of its revision, and what that was before an undo; or 0 */
     const char *failure;      /* why it failed, or the reason of the incident that followed it */

@@ -8,7 +8,9 @@ cd "$(dirname "$0")/../../.." || exit 1
 audit=$(realpath "${NEOSET_BUILD:-build/gcc}/neoset-audit")
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
-for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl eviction eviction-called-off; do gzip -d <"tests/data/golden/days/$day.db.gz" >"$scratch/$day.db"; done
+for day in in-place repair-at-zero ordinary-0.10 found-crashing transfers transfers-neosetctl eviction eviction-called-off restart releases-0.10; do
+    gzip -d <"tests/data/golden/days/$day.db.gz" >"$scratch/$day.db"
+done
 cp tests/data/golden/journal-0.13/*.db "$scratch"
 cd "$scratch" || exit 1
 export XDG_STATE_HOME=$scratch/state
@@ -102,6 +104,40 @@ change clock.db "UPDATE entry SET at_us = at_us - 86400000000 WHERE seq BETWEEN 
     UPDATE entry SET action = 'server-time', detail = '{\"started_us\":1798916845090396}' WHERE seq = 31"
 write -n five --journal clock.db --since 2027-01-02T19:06:30Z --until 2027-01-02T19:07:00Z
 is "a wrong clock hides no gap" "2027-01-02 19:06:22|2027-01-02 19:07:25" "$(ask "SELECT when_utc, ended_utc FROM sheet WHERE kind = 'gap'")"
+
+# The controller was down from 02:25:30 to 02:25:43. A real API server does not date a `kubectl scale`.
+change restart.db "UPDATE entry SET detail = json_remove(detail, '$.changed_us') WHERE seq = 105"
+at=2027-01-09T02:25
+write -n default --journal restart.db
+is "a pod that was replaced in a gap has one row" "Pod web-0 was deleted at about this time, unobserved|event
+went down while nothing was recording|outage" \
+    "$(ask "SELECT what_happened, kind FROM sheet WHERE pod IN ('web-0', 'neo-0') AND what_happened NOT LIKE '%NoLeader%'")"
+is "a release that completed and was rolled back ends with its rollback" "2027-01-09 02:25:24" \
+    "$(ask "SELECT ended_utc FROM sheet WHERE how_it_ended = 'rolled back, after Error'")"
+is "a brief outage is not exactly 0 s" "1|at_most" "$(ask "SELECT seconds_down, bound FROM sheet WHERE where_the_time_went LIKE '28ms%'")"
+scale() { ask "SELECT when_utc, what_happened, how_it_ended FROM sheet WHERE what_happened LIKE 'scaled%'"; }
+found="2027-01-09 02:25:30|scaled db from 2 to 3 (discovered afterwards), between this time and 02:25:43|completed, at an unknown time"
+is "a change in a gap is marked" "$found" "$(scale)"
+check "also on the page" grep -q '^| 02:25:30 .*scaled db from 2 to 3 (discovered afterwards)' \
+    <("$audit" postmortem -o markdown --for sts/db --journal restart.db 2>/dev/null)
+write -n default --journal restart.db --since "$at:28Z" --until "$at:33Z"
+is "it is in a range that ends within the gap" "$found" "$(scale)"
+write -n default --journal restart.db --since "$at:10Z" --until "$at:28Z"
+is "and in none that ends before the gap" "" "$(scale)"
+write -n canary --journal releases-0.10.db --until 2027-01-03T15:38:00Z
+is "an edit after an incident and after --until has no row" 0 "$(ask "SELECT count(*) FROM sheet WHERE when_utc > '2027-01-03 15:38'")"
+
+for range in "--since 2027-02-01" "--since 2999-01-01 --live restart.db" "--since 2027-01-01 --until 2027-01-02" "--since $at:35Z --until $at:40Z"; do
+    read -ra options <<<"$range"
+    write --for sts/web --journal restart.db "${options[@]}"
+    is "$range has no record, so it denies no incident" "## Outages are not known, because this time has no record|gap" \
+        "$(grep -m 1 '^## ' page.md)|$(ask "SELECT DISTINCT kind FROM sheet WHERE kind IN ('gap', 'no-incident')")"
+done
+
+write --for sts/db --journal transfers.db --since 2027-01-08T21:25:52Z
+is_like "a workload that was adopted and given back is one" "StatefulSet/db|No incident was recorded. db *" \
+    "$(ask "SELECT workload, what_happened FROM sheet WHERE kind = 'no-incident'")"
+is_like "--csv - makes no directory" "*cannot write to standard output*" "$("$audit" postmortem -A --journal restart.db --csv - 2>&1)"
 
 write -n flapping --journal ordinary-0.10.db
 check "the page folds a flapping pod's outages" grep -q ' × stopped being Ready' page.md

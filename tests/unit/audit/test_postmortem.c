@@ -217,8 +217,8 @@ static void a_pod_or_a_time_range_narrows_the_report(void **state)
            "## db-1 was not Ready for 6.0s", "!db-2");
     EXPECT(markdown(*state, range), "degraded for 35.0s", "| 07:00:20 | ◆ | flux deployed", "!| helm |");
     range.since_us += 3600 * US_PER_S;
-    EXPECT(markdown(*state, range), "## No incident of db was recorded", "!## Operations",
-           "Nothing is known after", "!Timeline");
+    EXPECT(markdown(*state, range), "## Outages are not known, because this time has no record",
+           "!## Operations", "Nothing is known after", "!Timeline");
 }
 
 static void downtime_and_an_open_outage_are_bounds(void **state)

@@ -37,6 +37,16 @@ static int64_t oldest_journal_us(const struct review *review)
     return created_us;
 }
 
+static bool is_within_restart(const struct review *review)
+{
+    const struct audit_filter *scope = &review->scope;
+    EACH (gap, review->incidents.members.gaps, review->incidents.members.gap_count)
+        if (gap->is_stop && !gap->kind && gap->since_us <= scope->since_us &&
+            (scope->until_us ?: INT64_MAX) <= gap->until_us)
+            return true;
+    return false;
+}
+
 /* A journal that is a copy knows nothing of later times. That matters only if the report asks for them. */
 static void say_journals(struct review *review)
 {
@@ -76,6 +86,12 @@ static void say_journals(struct review *review)
         say_gap(review, review->known_until_us, 0,
                 "Nothing is known after %s: the journal is a copy, or its writer is not running",
                 phrase_date(review, review->known_until_us).text);
+    bool is_later = scope->since_us > (is_live ? review->audit->now_us : review->known_until_us);
+    if (is_later && is_live)
+        say_gap(review, scope->since_us, scope->until_us, "The time range begins in the future");
+    bool is_earlier = scope->until_us && scope->until_us < created_us && !is_reconstructed;
+    review->lacks_record = !review->is_about_operation && review->downtime_count == 0 &&
+                           (is_earlier || is_later || is_within_restart(review));
 }
 
 /* Without a leader, nobody writes notes. The next leader sees only how things ended. */

@@ -28,7 +28,8 @@ static void add_what(struct document *document, const struct course *course, con
 {
     if (row->count > 1)
         document_text(document, "%zu × ", row->count);
-    if (row->is_earlier && !row->actions->is_undated && course_has_known_start(course))
+    if (row->is_earlier && !row->actions->is_undated && !row->actions->gap_us &&
+        course_has_known_start(course))
         document_text(document, "%s before %s: ",
                       phrase_duration(course->incident->time.since_us - row->since_us, BOUND_EXACT).text,
                       incident_is_range(course->incident) ? "the report's start" : "the incident");

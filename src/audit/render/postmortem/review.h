@@ -30,6 +30,7 @@ struct review {
     int64_t asked_since_us;    /* the start of the scope, before such a limit moved it */
     bool lacks_outages;        /* apart from the gaps; see review_lacks_outages() */
     bool lacks_components;     /* a controller that led in the range did not record them */
+    bool lacks_record;         /* all of the range is before the journals, after them, or in a restart */
     bool is_about_operation, quotes_logs;
     struct whole_operation asked; /* if that is not an operation; the scope points into it */
     /* The operation or unplanned event that was asked for, or NULL. */
@@ -44,6 +45,8 @@ struct review {
     /* Or else with this, which has no signs. Its owner is the worst workload, or NULL. */
     struct incident range;
     size_t workload_count;               /* those with members */
+    size_t name_count;                   /* the same, but an adopted StatefulSet and its NeoSet count once */
+    const struct workload *newest;       /* if that is 1: the one that has the pods in the end */
     struct whole_operation next_release; /* after the rollout that was asked for; it has no parts if none */
 
     struct whole_operation *operations;

@@ -51,6 +51,9 @@ static int64_t whole_seconds(int64_t duration_us, enum bound bound)
 static void add_line(struct sorted_rows *rows, struct line line)
 {
     const struct course_row *down = line.down;
+    enum bound bound = down ? down->bound : BOUND_EXACT;
+    if (down && bound == BOUND_EXACT && whole_seconds(down->took.most_us, bound) == 0)
+        bound = BOUND_AT_MOST; /* "exactly 0" would deny the outage */
     const struct sheet_cell cells[COLUMNS] = {
         [WHEN] = cell_number(line.time.since_us),
         [NAMESPACE] = cell_text(line.time.namespace),
@@ -58,8 +61,8 @@ static void add_line(struct sorted_rows *rows, struct line line)
         [POD] = cell_text(line.pod),
         [WHAT] = cell_text(line.what),
         [WHO] = cell_text(line.who),
-        [SECONDS] = down ? cell_number(whole_seconds(down->took.most_us, down->bound)) : cell_null(),
-        [BOUND] = cell_text(down ? bound_name(down->bound) : NULL),
+        [SECONDS] = down ? cell_number(whole_seconds(down->took.most_us, bound)) : cell_null(),
+        [BOUND] = cell_text(down ? bound_name(bound) : NULL),
         [WHERE] = cell_text(text_or(line.where, NULL)),
         [HOW_ENDED] = cell_text(line.end),
         [ENDED] = cell_number_or_null(line.time.until_us),
@@ -74,6 +77,8 @@ static void add_line(struct sorted_rows *rows, struct line line)
 /* As `list` has it. Most edits are carried out at once, and have none. */
 static char *result_text(const struct action *action)
 {
+    if (action->has_completed_unseen && !action->is_rollout)
+        return xstrdup("completed, at an unknown time");
     if (!action->is_rollout || action->is_creation)
         return xstrdup_or_null(action->outcome);
     const char *result = action->is_rolled_back ? "rolled back" : action->outcome;
@@ -87,7 +92,17 @@ static char *result_text(const struct action *action)
                      action->failure);
 }
 
-static void add_edit(struct sorted_rows *rows, const struct course_row *row)
+/* A rollout can complete before it is rolled back. Its row then ends with the rollback, as its words do. */
+static int64_t result_us(const struct incidents *all, const struct action *action)
+{
+    size_t end = incidents_first_action_after(all, action->time, INT64_MAX);
+    EACH (later, action + 1, (size_t)(all->actions + end - action - 1))
+        if (action->is_rolled_back && !action->is_creation && later->is_release)
+            return later->time.since_us;
+    return action->outcome ? action->time.until_us : 0;
+}
+
+static void add_edit(struct sorted_rows *rows, const struct review *review, const struct course_row *row)
 {
     const struct action *longest = row->actions;
     EACH (action, row->actions, row->action_count)
@@ -97,7 +112,8 @@ static void add_edit(struct sorted_rows *rows, const struct course_row *row)
     CLEANUP_FREE char *what = xasprintf("%s%s", change, row->text), *who = action_who(row->actions);
     CLEANUP_FREE char *result = result_text(longest);
     struct workload_time time = row->actions->time;
-    time.until_us = longest->outcome ? longest->time.until_us : 0;
+    time.since_us = row->since_us;
+    time.until_us = result_us(&review->incidents, longest);
     add_line(rows, (struct line){"change", time, SAME_CHANGE_US, .what = what, .who = who, .end = result});
 }
 
@@ -131,7 +147,7 @@ static void add_course_row(struct sorted_rows *rows, const struct course *course
 {
     if (row->kind == COURSE_EDIT) {
         if (!row->actions->transfer.is_twin || row->action_count > 1)
-            add_edit(rows, row);
+            add_edit(rows, course->review, row);
         return;
     }
     const struct workload_time *of = &course->incident->time;
@@ -225,7 +241,7 @@ static void add_workload(struct sorted_rows *rows, const struct review *review, 
     add_course(rows, &shown, review, &range);
     if (!review->worst && review->range.time.owner && workload_compare(&review->range.time, &time) == 0)
         add_course(rows, &shown, review, &review->range);
-    EACH (incident, review->incidents.items, review->incidents.count)
+    EACH (incident, review->ranked, review->incidents.count) /* as on the page: without edits after --until */
         if (workload_compare(&incident->time, &time) == 0)
             add_course(rows, &shown, review, incident);
     free(shown.items);
@@ -236,7 +252,8 @@ static int by_workload(const void *a, const void *b)
     return workload_compare(a, b);
 }
 
-/* Each outage and each change has an event. An incident can have begun before the range. */
+/* Each outage and each change has an event. An incident can have begun before the range, and a change in a
+ * gap can have been found after it. */
 static void add_workloads(struct sorted_rows *rows, const struct review *review)
 {
     CLEANUP_FREE struct workload_time *all = NULL;
@@ -247,6 +264,9 @@ static void add_workloads(struct sorted_rows *rows, const struct review *review)
                    (struct workload_time){.namespace = event->namespace ?: "", .owner = event->owner});
     EACH (incident, review->incidents.items, review->incidents.count)
         APPEND(all, count, incident->time);
+    EACH (action, review->incidents.actions, review->incidents.action_count)
+        if (action->gap_us && filter_covers(&review->scope, action->time.owner, NULL, NULL))
+            APPEND(all, count, action->time);
     if (review->range.time.owner)
         APPEND(all, count, review->range.time);
     SORT(all, count, by_workload);
@@ -307,7 +327,10 @@ static void add_quiet_time(struct sorted_rows *rows, const struct review *review
     if (review->focus)
         time = (struct workload_time){review->focus->record.namespace, review->focus->owner, review->first_us,
                                       review->last_us};
-    else if (review_is_wide(review) && review->workload_count != 1)
+    else if (review->name_count == 1 && !time.owner)
+        time = (struct workload_time){review->newest->namespace, review->newest->owner, time.since_us,
+                                      time.until_us};
+    else if (review_is_wide(review) && review->name_count != 1)
         time = (struct workload_time){scope->namespace, NULL, time.since_us, time.until_us};
     time.since_us = time.since_us ?: scope->since_us ?: review->known_until_us;
     time.until_us =
@@ -335,7 +358,7 @@ void postmortem_summary(const struct review *review, struct out *out)
     }
     struct sorted_rows rows = {.sheet = &(struct audit_sheet){columns, COLUMNS}};
     bool is_all_past = review_is_all_past(review);
-    if (review->incidents.count == 0 && !is_all_past)
+    if (review->incidents.count == 0 && !is_all_past && !review->lacks_record)
         add_quiet_time(&rows, review);
     for (size_t i = 0; !is_all_past && i < review->incidents.count; i++)
         add_incident(&rows, review, &review->incidents.items[i]);
