@@ -25,7 +25,7 @@ chart_manifest() {
 initialize() {
     eventually all_are_ready
     # shellcheck disable=SC2046 # a list of addresses
-    redis "$set-0" --cluster create $(get_members '.[].status.podIP + ":6379"') --cluster-replicas 1 --cluster-yes
+    seconds=120 redis "$set-0" --cluster create $(get_members '.[].status.podIP + ":6379"') --cluster-replicas 1 --cluster-yes
 }
 
 on_all() { # SCRIPT for each $host
