@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Precedes each file that `make check-guards` compiles. cJSON's loop tests its array for NULL, which is not a
- * condition of that file, so this moves the test out of it. */
+ * Precedes each file that `make check-guards` compiles. EACH asserts that its array has not moved, which is
+ * not a condition of that file, so this moves the branch of an assertion out of it. */
 #pragma once
 
-#include <cjson/cJSON.h>
+#include "base/alloc.h"
 
-static inline cJSON *first_array_element(const cJSON *array)
+static inline void ensure_elsewhere(bool holds, const char *condition, const char *file, int line)
 {
-    return array ? array->child : NULL;
+    if (!holds)
+        die_invariant(condition, file, line);
 }
 
-#undef cJSON_ArrayForEach
-#define cJSON_ArrayForEach(element, array)                                                                   \
-    for ((element) = first_array_element(array); (element); (element) = (element)->next)
+#undef ENSURE
+#define ENSURE(condition) ensure_elsewhere(condition, #condition, __FILE__, __LINE__)

@@ -48,4 +48,19 @@ expect 1 'a test failed' 0 11
 expect 1 'cannot read this line' 0 10 'flie other.c'
 expect 1 'cannot read the counters' 0 10 'file other.c'
 
+# The assertion in EACH does not count, but a condition in its loop does.
+cat >guard.c <<END
+#include "base/lists.h"
+int main(int, char **words)
+{
+    const int known[] = {0, 1};
+    (void)ANY(number, known, 2, *number == atoi(words[1]));
+}
+END
+rm build/obj/*
+gcc -std=gnu23 --coverage -I"$here/../../../src" -include "$here/../../tooling/guards/macros.h" -c guard.c -o build/obj/guard.o &&
+    gcc --coverage build/obj/guard.o -Wl,--defsym=die_invariant=main -o guard || exit 1
+expect 0 'ok: 4 of 4 branches' 0 2
+expect 1 'guard.c:5: not taken' 2 2
+
 report
