@@ -38,6 +38,13 @@ static void evict(struct sim_drain *drain)
         repeat_later(drain);
 }
 
+static void report_delay(struct sim_drain *drain)
+{
+    if (drain->spec.passed)
+        drain->spec.passed(drain->spec.context, drain->pod, env_boot_us(drain->env) - drain->delayed_us);
+    drain->delayed_us = -1;
+}
+
 static void ask_webhook(void *context)
 {
     struct sim_drain *drain = context;
@@ -51,10 +58,12 @@ static void ask_webhook(void *context)
     case EVICTION_RETRY:
         repeat_later(drain);
         break;
+    case EVICTION_REFUSE: /* like a refusal by the PodDisruptionBudget itself, it ends the delay */
+        report_delay(drain);
+        repeat_later(drain);
+        break;
     case EVICTION_PASS:
-        if (drain->spec.passed)
-            drain->spec.passed(drain->spec.context, drain->pod, now_us - drain->delayed_us);
-        drain->delayed_us = -1;
+        report_delay(drain);
         evict(drain);
         break;
     }

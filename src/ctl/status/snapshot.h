@@ -15,6 +15,7 @@ struct ctl_picture {
     struct pod_views pods;
     struct ctl_leader leader;
     char *recreates;
+    char *budget_problem;
     cJSON *revisions;
     cJSON *differing_claims;
     cJSON *hook_output;

@@ -59,13 +59,14 @@ struct set_view {
 
     /* Set by the caller if it knows them; see ctl/status/leader.h. */
     bool is_led;
-    const char *away, *away_next;      /* why no controller leads, and what to run; or NULL */
-    const char *away_journal;          /* the journal ID of the last leader, or NULL */
-    const char *leader_conflict;       /* a warning that several controllers lead, or NULL */
-    int64_t seen_us;                   /* when the last leader renewed its Lease, or 0 */
-    const char *recreates;             /* why pods are recreated instead of patched, or NULL */
-    const cJSON *revisions;            /* the ControllerRevisions of its namespace, or NULL */
-    const cJSON *prefetch_pods;        /* an array, or NULL */
+    const char *away, *away_next; /* why no controller leads, and what to run; or NULL */
+    const char *away_journal;     /* the journal ID of the last leader, or NULL */
+    const char *leader_conflict;  /* a warning that several controllers lead, or NULL */
+    int64_t seen_us;              /* when the last leader renewed its Lease, or 0 */
+    const char *budget_problem;   /* why its PodDisruptionBudget lets an eviction skip the hook, or NULL */
+    const char *recreates;        /* why pods are recreated instead of patched, or NULL */
+    const cJSON *revisions;       /* the ControllerRevisions of its namespace, or NULL */
+    const cJSON *prefetch_pods;   /* an array, or NULL */
     const struct full_disk *full_disk; /* for `why`, or NULL */
     const cJSON *hook_output;          /* {hook pod: [its last lines], or an error}, or NULL */
     const cJSON *denials;              /* an array: what the policies that the status names say; or NULL */

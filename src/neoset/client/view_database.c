@@ -3,6 +3,7 @@
 
 #include "kube/container_status.h"
 #include "kube/object.h"
+#include "neoset/model/observed/budget.h"
 #include "neoset/model/rules/eviction.h"
 #include "neoset/model/rules/lost_node.h"
 #include "neoset/model/rules/turn.h"
@@ -314,8 +315,9 @@ char *set_view_primaries(const struct set_view *set)
     return buf_take(&text);
 }
 
-static char *describe_evictions(const struct cached_set *set, const char *webhook)
+static char *describe_evictions(const struct set_view *view, const struct cached_set *set)
 {
+    const char *webhook = json_str(view->status, "evictionWebhook");
     const char *needs = eviction_hook_needs(set);
     if (!webhook)
         return xasprintf(
@@ -325,6 +327,10 @@ static char *describe_evictions(const struct cached_set *set, const char *webhoo
         return xasprintf("an eviction runs no hook: it needs %s", needs);
     if (str_equal(webhook, EVICTION_WEBHOOK_UNREACHABLE))
         return xstrdup("an eviction runs no hook: the API server does not reach the eviction webhook");
+    if (view->away)
+        return xstrdup("an eviction runs no hook while no controller leads");
+    if (view->budget_problem)
+        return xstrdup(view->budget_problem);
     return xasprintf("an eviction%s runs beforeUpdate first", set->primary_only ? " of the primary" : "");
 }
 
@@ -334,10 +340,27 @@ char *set_view_evictions(const struct set_view *set)
         return NULL;
     struct intern *pool = intern_make();
     struct cached_set *cached = cached_set_make(pool, set->object);
-    char *text = cached ? describe_evictions(cached, json_str(set->status, "evictionWebhook")) : NULL;
+    char *text = cached ? describe_evictions(set, cached) : NULL;
     cached_set_free(cached);
     intern_free(pool);
     return text;
+}
+
+char *set_view_budget_problem(const char *name, const cJSON *object, const struct pod_views *pods)
+{
+    struct budget *budget = budget_make(name, object, object ? 200 : 404, NULL, 0);
+    struct intern *pool = intern_make();
+    char *problem = NULL;
+    EACH (pod, pods->items, pods->count) {
+        struct cached_pod *cached = pod->is_missing || problem ? NULL : cached_pod_make(pool, pod->object);
+        CLEANUP_FREE char *why = cached ? budget_why_not_listed(budget, cached) : NULL;
+        if (why)
+            problem = xasprintf("an eviction of %s runs no hook: %s", pod->name, why);
+        cached_pod_free(cached);
+    }
+    intern_free(pool);
+    budget_free(budget);
+    return problem;
 }
 
 char *set_view_next_of_roles(const struct set_view *set)

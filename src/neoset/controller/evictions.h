@@ -13,8 +13,9 @@ enum { EVICTION_REQUEST_MAX_S = 7, EVICTION_RETRY_AFTER_S = 2 };
 
 enum eviction_answer {
     EVICTION_PASS,
-    EVICTION_WAIT,  /* ask again, many times a second */
-    EVICTION_RETRY, /* answer 429, as a PodDisruptionBudget does */
+    EVICTION_WAIT,   /* ask again, many times a second */
+    EVICTION_RETRY,  /* answer 429, because a hook must end first */
+    EVICTION_REFUSE, /* answer 429, as the PodDisruptionBudget would */
 };
 /* may_wait: this request can be kept open any longer. */
 enum eviction_answer controller_answer_eviction(struct controller *controller, const char *namespace,

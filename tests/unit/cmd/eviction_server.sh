@@ -83,6 +83,12 @@ passes 'a dry run' db-0 '"dryRun": true'
 passes 'a dry run of kubectl drain' db-0 '"object": {"deleteOptions": {"dryRun": ["All"]}}'
 passes 'the eviction of one version of the pod' db-0 '"object": {"deleteOptions": {"preconditions": {"resourceVersion": "1"}}}'
 passes 'a pod that does not exist' db-7
+kubectl patch pdb db --type merge -p '{"spec": {"minAvailable": 2}}' >/dev/null
+is_like 'a closed PDB may open at any moment, so the webhook refuses for it' '*"allowed":false*"code":429*disruption budget*' \
+    "$(review db-0 | post "$token")"
+kubectl patch pdb db --type merge -p '{"spec": {"selector": {"matchLabels": {"app": "other"}}}}' >/dev/null
+passes 'a pod that the PDB does not select' db-0
+kubectl patch pdb db --type merge -p '{"spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "db"}}}}' >/dev/null
 is 'none of these ran a hook' '' "$(hooks)"
 
 install_pair second first

@@ -65,6 +65,12 @@ static bool selects(const struct budget *budget, const struct cached_pod *pod)
     return str_equal(printed, "") || selector_matches_text(text, labels);
 }
 
+static bool is_out_of_date(const struct budget *budget)
+{
+    return json_int64_or(json_get(budget->object, "status"), "observedGeneration", 0) <
+           json_int64_or(json_get(budget->object, "metadata"), "generation", 0);
+}
+
 static char *read_error(const struct budget *budget)
 {
     if (budget->http == 404)
@@ -89,6 +95,14 @@ char *budget_why_not_listed(const struct budget *budget, const struct cached_pod
     return NULL;
 }
 
+bool budget_refuses_eviction(const struct budget *budget, const struct cached_pod *pod)
+{
+    if (budget->error || pod->ready != IS_TRUE || !selects(budget, pod))
+        return false;
+    return is_out_of_date(budget) ||
+           json_int64_or(json_get(budget->object, "status"), "disruptionsAllowed", 0) <= 0;
+}
+
 char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod, bool *ret_is_lasting)
 {
     *ret_is_lasting = budget->http == 403;
@@ -106,8 +120,7 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
             "count its pods (SyncFailed): %.300s. Once that cause is gone, have them counted again: "
             "kubectl annotate pdb %s -n %s --overwrite retry=$RANDOM.",
             budget->name, cause && *cause ? cause : "no reason given", word, pod->namespace);
-    if (json_int64_or(status, "observedGeneration", 0) <
-        json_int64_or(json_get(budget->object, "metadata"), "generation", 0))
+    if (is_out_of_date(budget))
         return xasprintf("the status of the PodDisruptionBudget %s is out of date. If that lasts, check "
                          "kube-controller-manager.",
                          budget->name);
