@@ -8,6 +8,7 @@ drain db-0
 wait_until hooks_are db beforeUpdate:0:Running
 When the NeoSet is scaled down
 edit db replicas=2
+end_plan # the drain repeats its request, which is the next write
 Then no pod is removed while the hook runs
 pause_for 10
 assert steps_were db beforeUpdate:0

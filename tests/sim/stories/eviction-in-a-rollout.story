@@ -13,6 +13,7 @@ pause_for 10
 assert not steps_match db delete
 json_patch pod "$(status db 'hooks[0].pod')" '[{"op": "replace", "path": "/spec/containers/0/image", "value": "hook:switchover"}]'
 edit db "$(hook beforeUpdate switchover)" hooks.beforeUpdate.primaryOnly=true
+end_plan # the drain repeats its request, which is the next write
 wait_until 180 completed db
 for pod in db-0 db-2; do wait_until 120 lived "$pod" 2; done
 wait_until is_at_rest db

@@ -25,7 +25,7 @@ assert not phase_is db Failed
 assert condition_is db Stalled True
 assert message_says db "on node $node"
 assert event_says "NodeLost: db-0 is on node $node"
-assert why_says db "db-0: node $node is not ready"
+assert why_says db "db-0 is failing: node $node is not ready"
 And the history has the time without a primary, and its cause
 assert postmortem_says db "First:.. db-0: its node $node became NotReady"
 assert postmortem_says db 'no primary for at least [0-9]'

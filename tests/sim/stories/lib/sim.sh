@@ -74,7 +74,10 @@ come_to_rest() { [ -z "${CRASH_AT:-}" ] || pause_for 60; }
 # Events go with the controller that dies before it wrote them; why it did something is in the journal.
 lost_events() { [ -z "${CRASH_AT:-}" ] || "$build/neoset-audit" export -o jsonl --journal "$journal" | gojq -r '.reason // empty'; }
 # drain POD [RETRY [PATIENCE]]: a client evicts it through the webhook, and repeats its request RETRY seconds after a 429.
-drain() { tell_sim "drain $1 ${2:-2} ${3:-600}"; }
+drain() {
+    end_plan
+    tell_sim "drain $1 ${2:-2} ${3:-600}"
+}
 fail_open() { tell_sim fail-open; } # requests also come while no controller leads
 start_controller() { tell_sim start; }
 kill_controller() { tell_sim kill; }
