@@ -25,7 +25,7 @@
             item##_found_ = item;                                                                            \
             break;                                                                                           \
         }                                                                                                    \
-        item##_found_;                                                                                       \
+        (item##_found_);                                                                                     \
     })
 
 /* Keeps the items for which the condition holds, in their order. In the condition, `item` points to each. */

@@ -39,7 +39,8 @@ int restarts_read(const struct audit *audit, const struct audit_filter *range, s
  * operation resumes. The caller frees the items. */
 struct faults restarts_find_interruptions(const struct restarts *restarts,
                                           const struct whole_operation *operation);
-/* When the entry was written by the API server's clock, if its run began with a wrong one. Otherwise its at_us. */
+/* When the entry was written by the API server's clock, if its run began with a wrong one. Otherwise its
+ * at_us. */
 int64_t restarts_true_time_us(const struct audit_journal *journal, const struct journal_entry *entry);
 void restarts_done(struct restarts *restarts);
 

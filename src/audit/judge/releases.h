@@ -14,11 +14,11 @@
 struct release {
     struct part_ref operation; /* its first part */
     struct release_verdict verdict;
-    bool is_retry, is_first_half, is_transfer_part;      /* as in operation */
-    bool may_lack_outages;             /* it lasted beyond the time that was read */
-    const char *old_image, *new_image; /* of a workload that was deleted and created again */
-    bool is_guess;                     /* the row is that of a trouble note, which reports leave out */
-    struct pod_outage *outages;        /* those of an id of 0 belong to no operation */
+    bool is_retry, is_first_half, is_transfer_part; /* as in operation */
+    bool may_lack_outages;                          /* it lasted beyond the time that was read */
+    const char *old_image, *new_image;              /* of a workload that was deleted and created again */
+    bool is_guess;              /* the row is that of a trouble note, which reports leave out */
+    struct pod_outage *outages; /* those of an id of 0 belong to no operation */
     size_t outage_count;
     UT_hash_handle hh;
 };

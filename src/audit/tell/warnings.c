@@ -41,11 +41,11 @@ char *warning_verb(const struct member_warning *warning)
         return xasprintf("needed %s, which was missing", warning->missing);
     if (str_equal(warning->reason, "Evicted") && warning->by && !str_equal(warning->by, "kubelet"))
         return xasprintf("was chosen for eviction by %s", warning->by);
-    const char *verb =
-        warning->phrase && str_equal(warning->reason, "Failed") ? "could not pull its image" : NULL;
-    if (str_equal(warning->reason, "Evicted"))
+    const char *verb = TEXT_FOR(verbs, warning->reason);
+    if (!verb && warning->phrase && str_equal(warning->reason, "Failed"))
+        verb = "could not pull its image";
+    if (!verb && str_equal(warning->reason, "Evicted"))
         verb = eviction_verb(warning);
-    verb = TEXT_FOR(verbs, warning->reason) ?: verb;
     return xasprintf("%s%s%s%s%s%s", verb ?: "had the Warning Event ", verb ? "" : warning->reason,
                      warning->driver ? " with the driver " : "", warning->driver ?: "",
                      warning->phrase ? ": " : "", warning->phrase ?: "");

@@ -245,7 +245,7 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
     if (holder == HOLDER_LOST)
         findings_add(search->findings, "controller",
                      "%s runs on %s (pid %" PRId64 ", since %s) and does not renew its Lease: it cannot "
-                                                   "reach the API server, or cannot write its journal",
+                     "reach the API server, or cannot write its journal",
                      host, path, run->pid, since);
     else if (holder == HOLDER_WAITS)
         findings_add(search->findings, "controller",

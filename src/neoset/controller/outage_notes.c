@@ -83,7 +83,8 @@ static void write_note(struct controller *controller, const struct set_group *gr
                         ? trouble_operation(manager_services(controller->manager)->troubles, "Pod",
                                             group->namespace, name)
                         : 0;
-    operation = first ?: operation;
+    if (first)
+        operation = first;
     bool crashes_in_rollout = operation && outage->has_exit_code &&
                               operation == tracking_open_operation(controller, group, "rollout");
     if (crashes_in_rollout &&

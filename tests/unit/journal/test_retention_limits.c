@@ -409,10 +409,8 @@ static void a_run_that_starts_with_a_wrong_clock_notes_the_servers_time_once(voi
     set_clock_ahead(scene, -DAY_US);
     scene->server = SERVER_NEVER_RESPONDED;
     start(scene, 400 * DAY_US);
-    int64_t started_us =
-        atoll(journal_fixture_sql(scene->fixture.path,
-                                  "SELECT at_us FROM entry WHERE kind = 'start' ORDER BY seq DESC LIMIT 1")) +
-        DAY_US;
+    const char *last_start = "SELECT at_us FROM entry WHERE kind = 'start' ORDER BY seq DESC LIMIT 1";
+    int64_t started_us = strtoll(journal_fixture_sql(scene->fixture.path, last_start), NULL, 10) + DAY_US;
     work_for_days(scene, 1);
     set_clock_ahead(scene, 0);
     scene->server = SERVER_IS_RIGHT;

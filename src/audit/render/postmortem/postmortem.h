@@ -24,9 +24,9 @@ struct postmortem_request {
     const char *command;  /* for a terminal: as the user typed it, to show how to get the rest */
     const char *download; /* optional, for HTML: the URL of a link that saves the report */
     bool quotes_logs;
-    bool is_csv;               /* only the events, to audit->out */
-    /* Optional: NAME.csv for the sheet, or else a directory for all tables, which is created if it is missing.
-     * audit->look must be CSV. */
+    bool is_csv; /* only the events, to audit->out */
+    /* Optional: NAME.csv for the sheet, or else a directory for all tables, which is created if it is
+     * missing. audit->look must be CSV. */
     const char *csv_target;
 };
 
