@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Warnings about what works for a StatefulSet and would silently stop working for a NeoSet
- * (deploy/docs/reference/other-tools.md). They go to stderr and never fail a command. The cluster is only
+ * (deploy/docs/reference/migrating.md). They go to stderr and never fail a command. The cluster is only
  * read, and a read that fails drops the warning that needs it. */
 #pragma once
 

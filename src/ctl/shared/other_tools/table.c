@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * A new warning is a function and a row of the table at the end, and a row in
- * deploy/docs/reference/other-tools.md. */
+ * deploy/docs/reference/migrating.md. */
 #include "ctl/shared/other_tools/internal.h"
 
 #include "neoset/model/cache/object.h"
