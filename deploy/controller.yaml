@@ -51,7 +51,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: neoset-controller:0.13.0 # replace with the image you built
+          image: neoset-controller:0.14.0 # replace with the image you built
           imagePullPolicy: IfNotPresent
           command: [neoset-controller]
           args:
