@@ -104,11 +104,6 @@ static void complete_object(const struct options *options, const char *word, str
         offer_from_journals(options, &offers);
 }
 
-static void offer_word(void *completions, const char *word)
-{
-    completions_add(completions, word, NULL);
-}
-
 void audit_complete(const struct options *options, const char *option, const char *word,
                     struct completions *completions)
 {
@@ -122,12 +117,16 @@ void audit_complete(const struct options *options, const char *option, const cha
     else if (str_equal(command, "in-doubt"))
         table = "steps";
 
+    struct word_room room;
+    const char *const *words = NULL;
     if (str_equal(option, "for"))
         complete_object(options, word, completions);
     else if (str_equal(option, "operation-kind"))
-        audit_each_kind("operations", offer_word, completions);
+        words = audit_kinds_of("operations", &room);
     else if (str_equal(option, "kind"))
-        audit_each_kind(str_equal(command, "list") ? command : table, offer_word, completions);
+        words = audit_kinds_of(str_equal(command, "list") ? command : table, &room);
     else if (str_equal(option, "outcome"))
-        audit_each_outcome(table, offer_word, completions);
+        words = audit_outcomes_of(table, &room);
+    for (; words && *words; words++)
+        completions_add(completions, *words, NULL);
 }

@@ -119,12 +119,6 @@ static int record(const struct options *options, const char *path, struct audit 
     return recording.result;
 }
 
-static bool take_detail(void *detail, const struct journal_entry *note)
-{
-    *(cJSON **)detail = record_detail(note);
-    return false;
-}
-
 /* Reads from the recorder's note about a StatefulSet how far back the cluster's Events reach. name is NULL
  * for any StatefulSet. If the Events could not be listed, this fails, because a report without them would
  * look as if nothing had happened. */
@@ -134,7 +128,7 @@ static int check_set(struct reconstruction *past, const char *namespace, const c
     const struct journal_entry_filter note = {
         .action = MEMBER_NOTE_PAST, .object = "StatefulSet", .about = name, .limit = 1};
     CLEANUP_JSON cJSON *detail = NULL;
-    int r = journal_read_entries(past->journal->reader, &note, take_detail, (void *)&detail, err);
+    int r = journal_read_entries(past->journal->reader, &note, record_take_detail, (void *)&detail, err);
     if (r == 0 && !detail && must_exist)
         return error_set(err, ERROR_NOT_FOUND,
                          "there is no StatefulSet %s%sin %s%s: `kubectl get statefulsets %s%s` lists them",

@@ -111,12 +111,6 @@ static bool may_read_members(const struct options *options)
     return str_equal(argument, "members");
 }
 
-static bool note_found(void *is_found, const struct journal_entry *entry)
-{
-    *(bool *)is_found = entry != NULL;
-    return false;
-}
-
 static bool has_subject(const struct audit *audit, const struct audit_filter *filter)
 {
     const struct journal_entry_filter any = {
@@ -124,7 +118,7 @@ static bool has_subject(const struct audit *audit, const struct audit_filter *fi
     bool is_found = false;
     EACH (journal, audit->journals, audit->count)
         if (!is_found && !journal->is_implicit)
-            (void)journal_read_entries(journal->reader, &any, note_found, &is_found, NULL);
+            (void)journal_read_entries(journal->reader, &any, record_take_found, &is_found, NULL);
     return is_found;
 }
 

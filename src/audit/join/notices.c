@@ -95,15 +95,10 @@ static int end_at_takeovers(struct audit *audit, struct notes *notes, struct err
     return r;
 }
 
-static void drop_repetitions(struct notes *notes)
+static bool repeats_previous(const struct noted_notice *notice)
 {
-    size_t kept = 1;
-    for (const struct noted_notice *each = notes->notices + 1; each < notes->notices + notes->notice_count;
-         each++)
-        if (!each->is_repeated || compare_problems(each - 1, each) != 0 ||
-            each[-1].run.journal != each->run.journal)
-            notes->notices[kept++] = *each;
-    notes->notice_count = kept;
+    return notice->is_repeated && compare_problems(notice - 1, notice) == 0 &&
+           notice[-1].run.journal == notice->run.journal;
 }
 
 int notices_finish(struct audit *audit, const struct audit_filter *range, struct notes *notes,
@@ -112,7 +107,8 @@ int notices_finish(struct audit *audit, const struct audit_filter *range, struct
     if (notes->notice_count == 0)
         return 0;
     SORT(notes->notices, notes->notice_count, by_problem);
-    drop_repetitions(notes);
+    KEEP_IF(notes->notices, notes->notice_count, notice,
+            notice == notes->notices || !repeats_previous(notice));
     struct noted_notice *end = notes->notices + notes->notice_count;
     for (struct noted_notice *problem = notes->notices; problem < end; problem++) {
         if (!problem->lasts)

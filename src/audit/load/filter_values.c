@@ -4,59 +4,63 @@
 #include "control/step.h"
 #include "journal/history.h"
 
-static const char *const operation_kinds[] = {
-#define X(text) text,
-    OPERATION_KINDS(X)
-#undef X
-};
-#define X(text) text,
-static const char *const list_kinds[] = {OPERATION_KINDS(X) UNPLANNED_OUTAGE, UNPLANNED_TROUBLE,
-                                         UNPLANNED_FAILOVER, UNPLANNED_NO_PRIMARY, UNPLANNED_OVERLAP};
-#undef X
-static const char *const operation_outcomes[] = {
-#define X(text) text,
-    OPERATION_OUTCOMES(X)
-#undef X
-        "open",
-    HISTORY_FOUND,
-    OUTCOME_HANDED_OVER,
-};
+#define WORD(text, ...) text,
+static const char *const operation_kinds[] = {OPERATION_KINDS(WORD) NULL};
+static const char *const list_kinds[] = {OPERATION_KINDS(WORD) UNPLANNED_OUTAGE,
+                                         UNPLANNED_TROUBLE,
+                                         UNPLANNED_FAILOVER,
+                                         UNPLANNED_NO_PRIMARY,
+                                         UNPLANNED_OVERLAP,
+                                         NULL};
+static const char *const operation_outcomes[] = {OPERATION_OUTCOMES(WORD) "open", HISTORY_FOUND,
+                                                 OUTCOME_HANDED_OVER, NULL};
+
 /* Not by control/step.c: it would bring the network's libraries along. */
-static const char *const step_kinds[] = {
-#define X(name, text, method, content_type, keep, stamp, resolve) text,
-    STEP_KINDS(X)
-#undef X
-};
+#define STEP_WORD(name, text, ...) text,
+static const char *const step_kinds[] = {STEP_KINDS(STEP_WORD) NULL};
 
-struct words {
-    const char *const *items;
-    size_t count;
-};
-
-static const struct words list_words = {list_kinds, ARRAY_SIZE(list_kinds)};
-static const struct words operation_words = {operation_kinds, ARRAY_SIZE(operation_kinds)};
-static const struct words outcome_words = {operation_outcomes, ARRAY_SIZE(operation_outcomes)};
-static const struct words step_words = {step_kinds, ARRAY_SIZE(step_kinds)};
-
-static bool has_word(const struct words *words, const char *word)
+/* The kinds of entries, or only those that are a step's outcome. */
+static const char *const *list_entry_kinds(bool only_outcomes, struct word_room *room)
 {
-    return ANY(known, words->items, words->count, str_equal(*known, word));
+    size_t count = 0;
+    for (enum journal_kind kind = 0; kind < JOURNAL_KIND_COUNT; kind++)
+        if (!only_outcomes || journal_kind_is_outcome(kind))
+            room->items[count++] = journal_kind_text(kind);
+    if (only_outcomes)
+        room->items[count++] = "open";
+    room->items[count] = NULL;
+    return room->items;
 }
 
-static int refuse(const char *word, const char *what, const struct words *words, struct error **err)
+static int refuse(const char *word, const char *what, const char *const *words, struct error **err)
 {
     CLEANUP_BUF struct buf names = BUF_INIT(4096);
-    for (size_t i = 0; i < words->count; i++)
-        buf_addf(&names, "%s%s", i > 0 ? ", " : "", words->items[i]);
+    for (; *words; words++)
+        buf_addf(&names, "%s%s", *words, words[1] ? ", " : "");
     return error_set(err, ERROR_USAGE, "%s \"%s\": use one of %s", what, word, buf_text(&names));
+}
+
+int record_entry_kinds(const char *text, unsigned *ret, struct error **err)
+{
+    *ret = JOURNAL_KIND_ALL;
+    while (text && *text) {
+        size_t length = strcspn(text, ",");
+        CLEANUP_FREE char *word = xstrndup(text, length);
+        int kind = journal_kind_of_text(word);
+        if (kind < 0)
+            return refuse(word, "unknown entry kind", list_entry_kinds(false, &(struct word_room){0}), err);
+        *ret |= JOURNAL_KIND_BIT(kind);
+        text += length + (text[length] == ',');
+    }
+    return 0;
 }
 
 /* A word that this program does not know is let pass where a journal of a newer one has it. */
 static int check_operation_word(const struct audit *audit, struct journal_operation_filter filter,
-                                const struct words *words, struct error **err)
+                                const char *const *words, struct error **err)
 {
     const char *word = filter.kind ?: filter.outcome;
-    bool is_found = !word || has_word(words, word);
+    bool is_found = !word || str_is_listed(word, words);
     filter.limit = 1;
     int r = 0;
     for (size_t i = 0; r == 0 && !is_found && i < audit->count; i++)
@@ -69,32 +73,21 @@ static int check_operation_word(const struct audit *audit, struct journal_operat
 
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err)
 {
-    return check_operation_word(audit, (struct journal_operation_filter){.kind = kind}, &list_words, err);
+    return check_operation_word(audit, (struct journal_operation_filter){.kind = kind}, list_kinds, err);
 }
 
 static int check_operations(const struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     const struct journal_operation_filter kind = {.kind = filter->kind},
                                           outcome = {.outcome = filter->outcome};
-    int r = check_operation_word(audit, kind, &operation_words, err);
-    return r < 0 ? r : check_operation_word(audit, outcome, &outcome_words, err);
-}
-
-static struct words step_outcomes(const char *items[static JOURNAL_KIND_COUNT + 1])
-{
-    size_t count = 0;
-    for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
-        if (journal_kind_is_outcome((enum journal_kind)i))
-            items[count++] = journal_kind_text((enum journal_kind)i);
-    items[count++] = "open";
-    return (struct words){items, count};
+    int r = check_operation_word(audit, kind, operation_kinds, err);
+    return r < 0 ? r : check_operation_word(audit, outcome, operation_outcomes, err);
 }
 
 static int check_steps(const struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
-    const char *items[JOURNAL_KIND_COUNT + 1];
-    const struct words outcomes = step_outcomes(items);
-    bool found = !filter->kind || has_word(&step_words, filter->kind);
+    const char *const *outcomes = list_entry_kinds(true, &(struct word_room){0});
+    bool found = !filter->kind || str_is_listed(filter->kind, step_kinds);
     const struct journal_entry_filter intent = {
         .kinds = JOURNAL_KIND_BIT(JOURNAL_INTENT), .action = filter->kind, .limit = 1};
     int r = 0;
@@ -103,9 +96,9 @@ static int check_steps(const struct audit *audit, const struct audit_filter *fil
     if (r < 0)
         return r;
     if (!found)
-        return refuse(filter->kind, "unknown step kind", &step_words, err);
-    if (filter->outcome && !has_word(&outcomes, filter->outcome))
-        return refuse(filter->outcome, "unknown step outcome", &outcomes, err);
+        return refuse(filter->kind, "unknown step kind", step_kinds, err);
+    if (filter->outcome && !str_is_listed(filter->outcome, outcomes))
+        return refuse(filter->outcome, "unknown step outcome", outcomes, err);
     return 0;
 }
 
@@ -118,30 +111,20 @@ int audit_check_words(const struct audit *audit, enum record_kind kind, const st
     return kind == RECORD_OPERATION ? check_operations(audit, filter, err) : check_steps(audit, filter, err);
 }
 
-static void each_word(struct words words, audit_word_each *each, void *context)
-{
-    EACH (word, words.items, words.count)
-        each(context, *word);
-}
-
-void audit_each_kind(const char *table, audit_word_each *each, void *context)
+const char *const *audit_kinds_of(const char *table, struct word_room *room)
 {
     if (str_equal(table, "list"))
-        each_word(list_words, each, context);
-    else if (str_equal(table, "operations"))
-        each_word(operation_words, each, context);
-    else if (str_equal(table, "steps"))
-        each_word(step_words, each, context);
-    else if (str_equal(table, "entries"))
-        for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
-            each(context, journal_kind_text((enum journal_kind)i));
+        return list_kinds;
+    if (str_equal(table, "operations"))
+        return operation_kinds;
+    if (str_equal(table, "steps"))
+        return step_kinds;
+    return str_equal(table, "entries") ? list_entry_kinds(false, room) : NULL;
 }
 
-void audit_each_outcome(const char *table, audit_word_each *each, void *context)
+const char *const *audit_outcomes_of(const char *table, struct word_room *room)
 {
-    const char *items[JOURNAL_KIND_COUNT + 1];
     if (str_equal(table, "operations"))
-        each_word(outcome_words, each, context);
-    else if (str_equal(table, "steps"))
-        each_word(step_outcomes(items), each, context);
+        return operation_outcomes;
+    return str_equal(table, "steps") ? list_entry_kinds(true, room) : NULL;
 }

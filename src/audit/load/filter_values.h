@@ -13,8 +13,13 @@ int audit_check_words(const struct audit *audit, enum record_kind kind, const st
                       struct error **err);
 /* The same for the kind of an event: an operation, or an outage or trouble outside any operation. */
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err);
+/* "intent,applied" into JOURNAL_KIND_BIT()s; NULL is JOURNAL_KIND_ALL. -ERROR_USAGE names the kinds. */
+int record_entry_kinds(const char *text, unsigned *ret, struct error **err);
 
-/* The known values for the export with this name. "list" has the kinds of audit_check_event_kind(). */
-typedef void audit_word_each(void *context, const char *word);
-void audit_each_kind(const char *table, audit_word_each *each, void *context);
-void audit_each_outcome(const char *table, audit_word_each *each, void *context);
+struct word_room {
+    const char *items[JOURNAL_KIND_COUNT + 2];
+};
+/* The known values for the export with this name, or NULL. The list ends with NULL, and may be in room.
+ * "list" has the kinds of audit_check_event_kind(). */
+const char *const *audit_kinds_of(const char *table, struct word_room *room);
+const char *const *audit_outcomes_of(const char *table, struct word_room *room);

@@ -6,36 +6,15 @@
 /* An operation's begin entry or a step's intent. */
 struct known {
     int64_t seq;
+    const struct audit_filter *filter;
     bool is_object;
     bool is_in_namespace;
     UT_hash_handle hh;
 };
 
-struct belonging {
-    const struct audit_journal *journal;
-    const struct audit_filter *filter;
-    struct known *known;
-};
-
-/* A look-up under way. */
-struct look_up {
-    const struct audit_filter *filter;
-    struct known *known;
-};
-
-struct belonging *belonging_make(const struct audit_journal *journal, const struct audit_filter *filter)
+void belonging_done(struct belonging *belonging)
 {
-    struct belonging *belonging = xcalloc(1, sizeof *belonging);
-    *belonging = (struct belonging){.journal = journal, .filter = filter};
-    return belonging;
-}
-
-void belonging_free(struct belonging *belonging)
-{
-    if (!belonging)
-        return;
     FREE_TABLE(belonging->known, free);
-    free(belonging);
 }
 
 static bool is_in_namespace(const struct audit_filter *filter, const char *namespace)
@@ -51,9 +30,9 @@ static bool is_object(const struct audit_filter *filter, const struct journal_en
 
 static bool take(void *context, const struct journal_entry *entry)
 {
-    struct look_up *look_up = context;
-    look_up->known->is_object = is_object(look_up->filter, entry);
-    look_up->known->is_in_namespace = is_in_namespace(look_up->filter, entry->namespace);
+    struct known *known = context;
+    known->is_object = is_object(known->filter, entry);
+    known->is_in_namespace = is_in_namespace(known->filter, entry->namespace);
     return false;
 }
 
@@ -64,10 +43,9 @@ static int look_up(struct belonging *belonging, int64_t seq, const struct known 
     HASH_FIND(hh, belonging->known, &seq, sizeof seq, known);
     if (!known) {
         known = xcalloc(1, sizeof *known);
-        known->seq = seq;
-        struct look_up wanted = {.filter = belonging->filter, .known = known};
+        *known = (struct known){.seq = seq, .filter = belonging->filter};
         const struct journal_entry_filter one = {.after_seq = seq - 1, .through_seq = seq};
-        int r = journal_read_entries(belonging->journal->reader, &one, take, &wanted, err);
+        int r = journal_read_entries(belonging->journal->reader, &one, take, known, err);
         if (r < 0) {
             free(known);
             return r;

@@ -7,11 +7,13 @@
 
 #include "audit/audit.h"
 
-struct belonging;
-
-/* filter and journal must outlive it. */
-struct belonging *belonging_make(const struct audit_journal *journal, const struct audit_filter *filter);
-void belonging_free(struct belonging *belonging);
+/* Set the first two, which must outlive it. */
+struct belonging {
+    const struct audit_journal *journal;
+    const struct audit_filter *filter;
+    struct known *known;
+};
+void belonging_done(struct belonging *belonging);
 /* Returns 1 if the entry is of the filter's object (its operation, or a step or wait that targets it) and
  * namespace. */
 int belonging_check(struct belonging *belonging, const struct journal_entry *entry, struct error **err);

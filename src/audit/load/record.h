@@ -31,9 +31,11 @@ struct journal_step_record *record_copy_step(const struct journal_step_record *s
 struct journal_wait_record *record_copy_wait(const struct journal_wait_record *wait);
 struct journal_run_record *record_copy_run(const struct journal_run_record *run);
 
-/* For journal_read_entries(): each takes the first entry. The context is an int64_t, or a bool. */
+/* For journal_read_entries(): each takes the first entry. The context is an int64_t, a bool, or the place for
+ * its record_detail(). */
 bool record_take_time(void *at_us, const struct journal_entry *entry);
 bool record_take_found(void *is_found, const struct journal_entry *entry);
+bool record_take_detail(void *detail, const struct journal_entry *entry);
 /* The same for journal_read_operations(). The context is a bool, or the place for a deep copy. */
 bool record_take_operation_found(void *is_found, const struct journal_operation_record *operation);
 bool record_take_operation(void *copy, const struct journal_operation_record *operation);

@@ -30,7 +30,7 @@ struct flow {
     void *context;
     bool stopped;
     int64_t last_seq; /* of the row handed on last */
-    struct belonging *belonging;
+    struct belonging belonging;
     int result; /* of a look-up inside a callback */
     struct error **err;
 };
@@ -118,7 +118,7 @@ static bool pass_entry(void *context, const struct journal_entry *entry)
 {
     struct flow *flow = context;
     flow->last_seq = entry->seq;
-    int belongs = flow->belonging ? belonging_check(flow->belonging, entry, flow->err) : 1;
+    int belongs = belonging_check(&flow->belonging, entry, flow->err);
     flow->result = MIN(belongs, 0);
     return belongs > 0 ? pass(flow, record_of(flow, entry->seq, entry->at_us, entry)) : belongs == 0;
 }
@@ -147,8 +147,8 @@ static bool pass_wait(void *context, const struct journal_wait_record *wait)
 static int read_entries(struct flow *flow, int64_t after_seq, int64_t limit, struct error **err)
 {
     const struct audit_filter *wanted = flow->query->filter;
-    if ((wanted->namespace || audit_filter_has_objects(wanted)) && !flow->belonging)
-        flow->belonging = belonging_make(flow->journal, wanted);
+    flow->belonging.journal = flow->journal;
+    flow->belonging.filter = wanted;
     struct journal_entry_filter filter = {.after_seq = after_seq,
                                           .since_us = wanted->since_us,
                                           .until_us = wanted->until_us,
@@ -272,7 +272,7 @@ static int find_operations_on_target(const struct flow *flow, struct id_list *re
 /* Collects what one operation has for an object. */
 struct gather {
     struct flow *flow;
-    struct held_list *list;
+    struct held_list list;
     bool is_skipped;      /* the operation is of another kind than the filter asks for */
     bool is_own;          /* the operation is the object's own: all of it */
     struct id_list steps; /* of this operation that target the object */
@@ -294,7 +294,7 @@ static bool gather_entry(void *context, const struct journal_entry *entry)
     bool fits =
         query->entry_kinds == JOURNAL_KIND_ALL || (query->entry_kinds & JOURNAL_KIND_BIT(entry->kind)) != 0;
     if (belongs && fits && is_in_time(query->filter, entry->at_us))
-        hold(gather->list, record_of(gather->flow, entry->seq, entry->at_us, entry));
+        hold(&gather->list, record_of(gather->flow, entry->seq, entry->at_us, entry));
     return true;
 }
 
@@ -303,7 +303,7 @@ static bool gather_step(void *context, const struct journal_step_record *step)
     struct gather *gather = context;
     const struct audit_filter *filter = gather->flow->query->filter;
     if ((gather->is_own || names_object(filter, &step->intent)) && fits_step(filter, step))
-        hold(gather->list, record_of(gather->flow, step->intent.seq, step->intent.at_us, step));
+        hold(&gather->list, record_of(gather->flow, step->intent.seq, step->intent.at_us, step));
     return true;
 }
 
@@ -312,7 +312,7 @@ static bool gather_wait(void *context, const struct journal_wait_record *wait)
     struct gather *gather = context;
     const struct audit_filter *filter = gather->flow->query->filter;
     if ((gather->is_own || names_object(filter, &wait->begin)) && fits_wait(filter, wait))
-        hold(gather->list, record_of(gather->flow, wait->begin.seq, wait->begin.at_us, wait));
+        hold(&gather->list, record_of(gather->flow, wait->begin.seq, wait->begin.at_us, wait));
     return true;
 }
 
@@ -325,7 +325,7 @@ static bool gather_operation(void *context, const struct journal_operation_recor
         !query->filter->object || (journal_object_matches(query->filter->object, operation->object) &&
                                    str_equal(operation->name, query->filter->name));
     if (!gather->is_skipped && query->kind == RECORD_OPERATION && fits_operation(query->filter, operation))
-        hold(gather->list, record_of(gather->flow, operation->id, operation->begun_us, operation));
+        hold(&gather->list, record_of(gather->flow, operation->id, operation->begun_us, operation));
     return true;
 }
 
@@ -377,17 +377,16 @@ static void release_below(struct flow *flow, struct held_list *list, int64_t seq
 
 static int read_operations_of_object(struct flow *flow, const struct id_list *operations, struct error **err)
 {
-    struct held_list list = {0};
-    struct gather gather = {.flow = flow, .list = &list};
+    struct gather gather = {.flow = flow};
     int r = 0;
     for (size_t i = 0; r == 0 && i < operations->count && !flow->stopped; i++) {
         bool backwards = flow->query->newest_first;
         size_t at = backwards ? operations->count - 1 - i : i;
         r = gather_one(&gather, operations->ids[at], err);
         bool is_last = i + 1 == operations->count;
-        release_below(flow, &list, backwards || is_last ? INT64_MAX : operations->ids[at + 1]);
+        release_below(flow, &gather.list, backwards || is_last ? INT64_MAX : operations->ids[at + 1]);
     }
-    forget(&list);
+    forget(&gather.list);
     free(gather.steps.ids);
     return r;
 }
@@ -420,7 +419,7 @@ struct source {
     struct query query;
     struct flow flow;
     struct held_list page;
-    size_t next;
+    const struct record *next; /* in the page, or NULL */
     bool is_at_end;
 };
 
@@ -436,22 +435,17 @@ static int fill(struct source *source, struct error **err)
     bool is_whole = flow->query->walks_object || flow->query->kind == RECORD_OPERATION;
     int r = 0;
     /* A page whose rows were all filtered out is not the end. */
-    while (r == 0 && source->next == source->page.count && !source->is_at_end) {
+    while (r == 0 && !source->next && !source->is_at_end) {
         forget(&source->page);
-        source->next = 0;
         flow->each = keep;
         flow->context = &source->page;
         int64_t before = flow->last_seq;
         r = flow->query->walks_object ? read_object(flow, err)
                                       : read_straight(flow, before, is_whole ? 0 : PAGE_ROWS, err);
         source->is_at_end = is_whole || flow->last_seq == before;
+        source->next = source->page.items;
     }
     return r;
-}
-
-static const struct record *next_of(const struct source *source)
-{
-    return &source->page.items[source->next];
 }
 
 /* The source whose row comes next: by seq among a journal's `width` sources, and by time among journals. NULL
@@ -463,10 +457,9 @@ static struct source *choose(struct source *sources, size_t journals, size_t wid
     for (size_t i = 0; i < journals; i++) {
         struct source *first = NULL;
         for (struct source *source = sources + i * width; source < sources + (i + 1) * width; source++)
-            if (source->next < source->page.count &&
-                (!first || direction * COMPARE(next_of(source)->seq, next_of(first)->seq) < 0))
+            if (source->next && (!first || direction * COMPARE(source->next->seq, first->next->seq) < 0))
                 first = source;
-        if (first && (!best || direction * COMPARE(next_of(first)->at_us, next_of(best)->at_us) < 0))
+        if (first && (!best || direction * COMPARE(first->next->at_us, best->next->at_us) < 0))
             best = first;
     }
     return best;
@@ -495,7 +488,9 @@ static int read_merged(struct audit *audit, const struct query *query, record_ea
         struct source *source = r == 0 ? choose(sources, audit->count, width, query->newest_first) : NULL;
         if (!source)
             break;
-        struct record record = source->page.items[source->next++];
+        struct record record = *source->next++;
+        if (source->next == source->page.items + source->page.count)
+            source->next = NULL;
         int64_t *last = &passed[record.journal - audit->journals];
         if (*last != record.seq && !each(context, &record))
             break;
@@ -503,32 +498,12 @@ static int read_merged(struct audit *audit, const struct query *query, record_ea
     }
     EACH_MUTABLE (source, sources, count) {
         forget(&source->page);
-        belonging_free(source->flow.belonging);
+        belonging_done(&source->flow.belonging);
     }
     return r;
 }
 
 /* --- the whole -------------------------------------------------------------------------------------- */
-
-int record_entry_kinds(const char *text, unsigned *ret, struct error **err)
-{
-    *ret = JOURNAL_KIND_ALL;
-    while (text && *text) {
-        size_t length = strcspn(text, ",");
-        CLEANUP_FREE char *word = xstrndup(text, length);
-        int kind = journal_kind_of_text(word);
-        if (kind < 0) {
-            CLEANUP_BUF struct buf names = BUF_INIT(4096);
-            for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
-                buf_addf(&names, "%s%s", i ? ", " : "", journal_kind_text((enum journal_kind)i));
-            return error_set(err, ERROR_USAGE, "unknown entry kind \"%s\": use one of %s", word,
-                             buf_text(&names));
-        }
-        *ret |= JOURNAL_KIND_BIT(kind);
-        text += length + (text[length] == ',');
-    }
-    return 0;
-}
 
 struct limited {
     record_each *each;
@@ -556,7 +531,7 @@ static int read_query(struct audit *audit, const struct query *query, record_eac
     struct flow flow = {.query = query, .journal = &audit->journals[0], .each = each, .context = context};
     int64_t after = query->after_seqs ? query->after_seqs[0] : 0;
     int r = query->walks_object ? read_object(&flow, err) : read_straight(&flow, after, 0, err);
-    belonging_free(flow.belonging);
+    belonging_done(&flow.belonging);
     return r;
 }
 

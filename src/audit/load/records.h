@@ -16,5 +16,3 @@ int records_read(struct audit *audit, enum record_kind kind, const struct audit_
 /* Entries behind a seq of each journal (after_seqs[audit->count]), up to the snapshots' heads. */
 int records_read_after(struct audit *audit, const int64_t *after_seqs, const struct audit_filter *filter,
                        record_each *each, void *context, struct error **err);
-/* "intent,applied" into JOURNAL_KIND_BIT()s; NULL is JOURNAL_KIND_ALL. -ERROR_USAGE names the kinds. */
-int record_entry_kinds(const char *text, unsigned *ret, struct error **err);

@@ -84,11 +84,9 @@ static const struct rule {
 static const struct rule *find_rule(const struct journal_entry *intent)
 {
     int kind = step_kind_of_text(intent->action);
-    EACH (rule, rules, ARRAY_SIZE(rules))
-        if ((int)rule->kind == kind && (!rule->object || str_equal(rule->object, intent->object)) &&
-            (!rule->fingerprint || entry_has_fingerprint(intent, rule->fingerprint)))
-            return rule;
-    return NULL;
+    return FIND(rule, rules, ARRAY_SIZE(rules),
+                (int)rule->kind == kind && (!rule->object || str_equal(rule->object, intent->object)) &&
+                    (!rule->fingerprint || entry_has_fingerprint(intent, rule->fingerprint)));
 }
 
 bool events_cover_step(enum step_kind kind)

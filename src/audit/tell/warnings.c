@@ -62,10 +62,7 @@ static bool shows_end(const struct noted_state *state, const struct member_warni
     /* No Event marks a mount that succeeds, but containers start only after it. */
     if (state->since_us < warning->last_us || !state->ready_us || state->is_terminating)
         return false;
-    EACH (container, state->containers, state->container_count)
-        if (!container->waiting)
-            return true;
-    return false;
+    return ANY(container, state->containers, state->container_count, !container->waiting);
 }
 
 /* The first state in which the killed container or the evicted pod had stopped, or the volumes were mounted;

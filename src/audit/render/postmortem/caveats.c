@@ -40,11 +40,9 @@ static int64_t oldest_journal_us(const struct review *review)
 static bool is_within_restart(const struct review *review)
 {
     const struct audit_filter *scope = &review->scope;
-    EACH (gap, review->incidents.members.gaps, review->incidents.members.gap_count)
-        if (gap->is_stop && !gap->kind && gap->since_us <= scope->since_us &&
-            (scope->until_us ?: INT64_MAX) <= gap->until_us)
-            return true;
-    return false;
+    return ANY(gap, review->incidents.members.gaps, review->incidents.members.gap_count,
+               gap->is_stop && !gap->kind && gap->since_us <= scope->since_us &&
+                   (scope->until_us ?: INT64_MAX) <= gap->until_us);
 }
 
 /* A journal that is a copy knows nothing of later times. That matters only if the report asks for them. */

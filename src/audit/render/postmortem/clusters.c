@@ -84,10 +84,7 @@ static int choose_cluster(const struct review *review, struct part_ref asked, co
 
 static bool is_only_in_own_journals(const struct whole_operation *operation)
 {
-    EACH (part, operation->parts, operation->part_count)
-        if (!part->journal->is_implicit)
-            return false;
-    return true;
+    return !ANY(part, operation->parts, operation->part_count, !part->journal->is_implicit);
 }
 
 int review_keep_one_cluster(struct review *review, struct part_ref asked, const char *known,

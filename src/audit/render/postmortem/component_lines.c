@@ -12,20 +12,16 @@
 
 enum { OTHERS_NAMED = 3 };
 
-static char *write_text(const struct component_down *down)
+static void add_change(struct document *document, const struct component_down *down)
 {
     const struct component_change *change = &down->change;
     CLEANUP_FREE char *noun = change->kind ? phrase_subject_of(change->kind, false, NULL) : NULL;
     CLEANUP_FREE char *who = phrase_who(change->user, change->actor);
-    struct buf text = BUF_INIT(SIZE_MAX);
-    buf_addf(&text, "The controller last changed %s %s before its outage was seen", down->first->title,
-             phrase_duration(down->since_us - change->at_us, BOUND_EXACT).text);
-    if (noun)
-        buf_addf(&text, ", in the %s", noun);
-    if (who)
-        buf_addf(&text, " requested by %s", who);
-    buf_add_text(&text, ". That need not be the cause");
-    return buf_take(&text);
+    postmortem_line(
+        document, "Change",
+        "The controller last changed %s %s before its outage was seen%s%s%s%s. That need not be the cause",
+        down->first->title, phrase_duration(down->since_us - change->at_us, BOUND_EXACT).text,
+        noun ? ", in the " : "", noun ?: "", who ? " requested by " : "", who ?: "");
 }
 
 /* The worst can be so by a second, and the others matter more, as Gitaly does beside the toolbox. */
@@ -45,7 +41,7 @@ static void add_others(struct document *document, const struct review *review,
     if (count > OTHERS_NAMED)
         buf_addf(&text, ". The table has %zu more", count - OTHERS_NAMED);
     if (count > 0)
-        postmortem_line(document, "Others", buf_text(&text), "");
+        postmortem_line(document, "Others", "%s", buf_text(&text));
 }
 
 void postmortem_component_lines(struct document *document, const struct review *review,
@@ -54,14 +50,13 @@ void postmortem_component_lines(struct document *document, const struct review *
     const struct component_down *worst = review_worst_component(review, incident);
     if (incident != &review->range && incident->signs->component != worst) {
         CLEANUP_FREE char *fact = sign_brief_text(incident->signs, &review->incidents.members);
-        postmortem_line(document, "First", fact, "");
+        postmortem_line(document, "First", "%s", fact);
     }
     CLEANUP_FREE char *seen = component_down_text(worst);
-    postmortem_line(document, "Worst", seen, "");
+    postmortem_line(document, "Worst", "%s", seen);
     add_others(document, review, incident, worst);
-    CLEANUP_FREE char *write = worst->change.at_us ? write_text(worst) : NULL;
-    if (write)
-        postmortem_line(document, "Change", write, "");
+    if (worst->change.at_us)
+        add_change(document, worst);
 }
 
 /* A failed backup takes no pod down, so it is no incident. But it must not hide behind a quiet headline. */
@@ -77,10 +72,9 @@ void postmortem_cron_job_lines(struct document *document, const struct review *r
         newer = notice;
         shown++;
         CLEANUP_FREE char *owner = phrase_object(review, NULL, notice->namespace, notice->owner);
-        CLEANUP_FREE char *text =
-            xasprintf("From %s to %s%s, %s warned: %.*s", phrase_time(review, notice->since_us).text,
-                      phrase_time(review, notice->until_us).text, notice->is_ended ? "" : " or later", owner,
-                      phrase_fact_length(notice->message), notice->message);
-        postmortem_line(document, "CronJob", text, "");
+        postmortem_line(document, "CronJob", "From %s to %s%s, %s warned: %.*s",
+                        phrase_time(review, notice->since_us).text,
+                        phrase_time(review, notice->until_us).text, notice->is_ended ? "" : " or later",
+                        owner, phrase_fact_length(notice->message), notice->message);
     }
 }

@@ -220,10 +220,9 @@ static void add_other_incidents(struct document *document, const struct review *
         CLEANUP_FREE char *sign = sign_text(other->signs, &review->incidents.members);
         const struct component_down *component = incident_worst_component(other);
         CLEANUP_FREE char *harm = component ? component_harm_text(component) : NULL;
-        CLEANUP_FREE char *text =
-            xasprintf("Another incident at %s: %.*s", phrase_time(review, other->time.since_us).text,
-                      phrase_fact_length(harm ?: sign), harm ?: sign);
-        postmortem_line(document, "Also", text, "");
+        postmortem_line(document, "Also", "Another incident at %s: %.*s",
+                        phrase_time(review, other->time.since_us).text, phrase_fact_length(harm ?: sign),
+                        harm ?: sign);
     }
 }
 

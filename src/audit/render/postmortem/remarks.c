@@ -126,9 +126,8 @@ void answer_say_group(struct answer *answer, const struct review *review)
 
 static void say_lost_node(struct answer *answer, const struct review *review, const struct incident *incident)
 {
-    bool is_lost = false;
-    EACH (sign, incident->signs, incident->sign_count)
-        is_lost |= str_equal(sign->reason, HISTORY_REASON_NODE_LOST);
+    bool is_lost =
+        ANY(sign, incident->signs, incident->sign_count, str_equal(sign->reason, HISTORY_REASON_NODE_LOST));
     EACH (failover, review->notes.failovers, review->notes.failover_count)
         is_lost |= !review->worst && str_equal(failover->reason, HISTORY_REASON_NODE_LOST);
     if (is_lost)

@@ -80,10 +80,8 @@ bool review_is_ongoing(const struct review *review, int64_t until_us)
     if (until_us < review->known_until_us - SLACK_US || review_ends_before(review, until_us) ||
         review->audit->now_us - review->known_until_us >= SILENT_US)
         return false;
-    EACH (journal, review->audit->journals, review->audit->count)
-        if (journal->meta->lives && !journal->is_neosetctl && audit_reads(review->audit, journal))
-            return true;
-    return false;
+    return ANY(journal, review->audit->journals, review->audit->count,
+               journal->meta->lives && !journal->is_neosetctl && audit_reads(review->audit, journal));
 }
 
 const struct whole_operation *review_find_operation(const struct review *review, struct part_ref part)
@@ -99,10 +97,8 @@ bool review_is_of_focus(const struct review *review, const struct event *event)
         return false;
     if (!focus->is_unplanned)
         return event->operation.journal == focus->journal && event->operation.id == focus->record.id;
-    EACH (trouble, focus->notes.troubles, focus->notes.trouble_count)
-        if (trouble->at_us == event->at_us && str_equal(trouble->name, event->name))
-            return true;
-    return false;
+    return ANY(trouble, focus->notes.troubles, focus->notes.trouble_count,
+               trouble->at_us == event->at_us && str_equal(trouble->name, event->name));
 }
 
 static bool is_same_object(const struct whole_operation *a, const struct whole_operation *b)

@@ -46,8 +46,9 @@ void postmortem_sources(struct document *document, const struct review *review);
 /* The last lines of the one log that best explains these phases, with --logs. */
 void postmortem_log_excerpt(struct document *document, const struct review *review,
                             const struct phase *phases, size_t count);
-/* One line under the headline. The evidence may be "". */
-void postmortem_line(struct document *document, const char *title, const char *text, const char *evidence);
+/* One line under the headline. It adds the full stop. */
+void postmortem_line(struct document *document, const char *title, const char *format, ...)
+    DOCUMENT_FORMAT(3);
 void postmortem_lines(struct document *document, const struct course *course);
 void postmortem_course(struct document *document, const struct course *course);
 void postmortem_incident_chart(struct document *document, const struct review *review,

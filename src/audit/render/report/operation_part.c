@@ -161,28 +161,16 @@ static struct story_part *part_of(const struct story *story, const struct journa
     }
 }
 
-static void link_entries(struct story *story)
+static void assign_entries(struct story *story)
 {
-    size_t none = story->entry_count;
-    story->next_entry = xcalloc(none + 1, sizeof *story->next_entry);
-    story->is_loose = xcalloc(none + 1, sizeof *story->is_loose);
-    CLEANUP_FREE size_t *last = xcalloc(story->part_count + 1, sizeof *last);
     CLEANUP_FREE struct story_part **open = xcalloc(story->part_count + 1, sizeof(struct story_part *));
     size_t open_count = 0;
-    EACH_MUTABLE (part, story->parts, story->part_count)
-        part->first_entry = none;
-    for (size_t i = 0; i < none; i++) {
-        struct story_part *part = part_of(story, story->entries[i], open, &open_count);
-        story->next_entry[i] = none;
-        story->is_loose[i] = part == NULL;
-        if (!part)
-            continue;
-        size_t *slot = &last[part - story->parts];
-        if (part->first_entry == none)
-            part->first_entry = i;
+    EACH (entry, story->entries, story->entry_count) {
+        struct story_part *part = part_of(story, *entry, open, &open_count);
+        if (part)
+            APPEND(part->entries, part->entry_count, *entry);
         else
-            story->next_entry[*slot] = i;
-        *slot = i;
+            APPEND(story->loose, story->loose_count, *entry);
     }
 }
 
@@ -195,7 +183,7 @@ int story_read(struct audit *audit, const struct audit_journal *journal, int64_t
         return r;
     order_runs(ret);
     SORT(ret->parts, ret->part_count, compare_parts);
-    link_entries(ret);
+    assign_entries(ret);
     place_runs(ret);
     place_parts(ret);
     return 0;
@@ -207,8 +195,7 @@ void story_done(struct story *story)
     EACH (entry, story->entries, story->entry_count)
         free(*entry);
     free(story->entries);
-    free(story->next_entry);
-    free(story->is_loose);
+    free(story->loose);
     EACH (run, story->runs, story->run_count)
         free(*run);
     free(story->runs);
@@ -216,6 +203,7 @@ void story_done(struct story *story)
     EACH (part, story->parts, story->part_count) {
         free(part->step);
         free(part->wait);
+        free(part->entries);
     }
     free(story->parts);
     *story = (struct story){0};

@@ -19,8 +19,9 @@ struct story_part {
     int64_t begin_us; /* positions, see story_position_us */
     int64_t end_us;   /* of an open one: the end of the story */
     bool is_open;
-    bool is_handed_over; /* a wait that was open when the next leader took over */
-    size_t first_entry;  /* its entries: from here by story.next_entry */
+    bool is_handed_over;                  /* a wait that was open when the next leader took over */
+    const struct journal_entry **entries; /* in order of seq; the story owns them */
+    size_t entry_count;
 };
 
 struct story {
@@ -29,8 +30,8 @@ struct story {
     struct journal_operation_record *operation;
     struct journal_entry **entries; /* in order of seq */
     size_t entry_count;
-    size_t *next_entry;               /* of the same part, or entry_count */
-    bool *is_loose;                   /* belongs to no part: begin, end, notes */
+    const struct journal_entry **loose; /* those that belong to no part: begin, end, notes */
+    size_t loose_count;
     struct journal_run_record **runs; /* that wrote of the operation, and those in between; oldest first */
     size_t run_count;
     int64_t *run_base_us;     /* position at which each run began */

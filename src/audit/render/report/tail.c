@@ -3,6 +3,7 @@
  * `tail`: entries as they come. The cursor is what `verify --head` takes too, ID:SEQ:HASH, a line a journal:
  * so a journal that went back or forked under a cursor is noticed. */
 #include "audit/join/joins.h"
+#include "audit/load/filter_values.h"
 #include "audit/load/match.h"
 #include "audit/load/records.h"
 #include "audit/render/report/rows.h"
@@ -80,7 +81,7 @@ static int read_cursor(struct tail *tail, const char *text, struct error **err)
 
 /* Counts entries that fit backwards. */
 struct countdown {
-    struct belonging *belonging;
+    struct belonging belonging;
     int64_t left;
     int64_t seq; /* of the oldest that fits */
     int result;
@@ -90,7 +91,7 @@ struct countdown {
 static bool count_back(void *context, const struct journal_entry *entry)
 {
     struct countdown *countdown = context;
-    countdown->result = belonging_check(countdown->belonging, entry, countdown->err);
+    countdown->result = belonging_check(&countdown->belonging, entry, countdown->err);
     if (countdown->result > 0) {
         countdown->seq = entry->seq;
         countdown->left--;
@@ -112,9 +113,9 @@ static int go_back(struct tail *tail, int64_t last, struct error **err)
         if (last == 0)
             continue;
         struct countdown countdown = {
-            .belonging = belonging_make(journal, tail->filter), .left = last, .err = err};
+            .belonging = {.journal = journal, .filter = tail->filter}, .left = last, .err = err};
         r = journal_read_entries(journal->reader, &filter, count_back, &countdown, err);
-        belonging_free(countdown.belonging);
+        belonging_done(&countdown.belonging);
         if (r < 0 || countdown.result < 0)
             return MIN(r, countdown.result);
         if (countdown.seq > 0)
@@ -145,7 +146,7 @@ static int keep_cursor(const struct tail *tail, struct error **err)
 }
 
 /* What is new since the last call; the cursor moves only once it was written. */
-static int deliver(struct tail *tail, bool *ret_goes_on, struct error **err)
+static int deliver(struct tail *tail, struct error **err)
 {
     struct out *out = tail->audit->out;
     int r = records_read_after(tail->audit, tail->after_seqs, tail->filter, print_entry, tail, err);
@@ -153,7 +154,6 @@ static int deliver(struct tail *tail, bool *ret_goes_on, struct error **err)
         return r;
     sheet_release(tail->sheet);
     r = out_flush(out, err);
-    *ret_goes_on = !out->closed;
     if (r < 0 || out->closed)
         return r;
     for (size_t i = 0; i < tail->audit->count; i++)
@@ -163,8 +163,7 @@ static int deliver(struct tail *tail, bool *ret_goes_on, struct error **err)
 
 static int follow(struct tail *tail, struct error **err)
 {
-    bool goes_on = true;
-    while (goes_on && tail->options->wait(tail->options->context)) {
+    while (!tail->audit->out->closed && tail->options->wait(tail->options->context)) {
         bool any_moved = false;
         EACH (journal, tail->audit->journals, tail->audit->count) {
             bool moved = false;
@@ -177,7 +176,7 @@ static int follow(struct tail *tail, struct error **err)
             continue;
         if (!tail->audit->joins->error)
             joins_done(tail->audit->joins); /* a new part may continue an operation */
-        int r = deliver(tail, &goes_on, err);
+        int r = deliver(tail, err);
         if (r < 0)
             return r;
     }
@@ -196,9 +195,8 @@ int audit_tail(struct audit *audit, const struct audit_filter *filter,
     if (r < 0)
         return r;
     tail.sheet = audit_sheet_begin(audit, &audit_entry_sheet);
-    bool goes_on = true;
-    r = deliver(&tail, &goes_on, err);
-    if (r == 0 && goes_on && options->wait)
+    r = deliver(&tail, err);
+    if (r == 0 && options->wait)
         r = follow(&tail, err);
     sheet_end(tail.sheet);
     audit_row_done(&tail.row);
