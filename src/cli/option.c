@@ -222,16 +222,8 @@ static const struct option_alias *find_alias(const struct option_program *progra
 
 static bool is_one_of(const char *choices, const char *value)
 {
-    size_t length = strlen(value);
-    for (const char *at = choices; length > 0;) {
-        size_t word = strcspn(at, "|");
-        if (word == length && memcmp(at, value, word) == 0)
-            return true;
-        if (at[word] == '\0')
-            return false;
-        at += word + 1;
-    }
-    return false;
+    CLEANUP_FREE char *all = xasprintf("|%s|", choices), *wanted = xasprintf("|%s|", value);
+    return !strchr(value, '|') && strstr(all, wanted);
 }
 
 static int check_choice(const struct option_spec *spec, const char *value, const char *source,
@@ -261,11 +253,8 @@ static int add_flag_with_value(struct reader *reader, const struct option_spec *
         return add_use(reader, spec, NULL, err);
     if (str_equal(text, "false") || str_equal(text, spec->false_word))
         return add_use(reader, spec, "", err);
-    if (spec->true_word)
-        return error_set(err, ERROR_USAGE, "--%s takes no value (or =%s, =%s), not \"%s\"", spec->name,
-                         spec->true_word, spec->false_word, text);
-    return error_set(err, ERROR_USAGE, "--%s takes no value (or =true, =false), not \"%s\"", spec->name,
-                     text);
+    return error_set(err, ERROR_USAGE, "--%s takes no value (or =%s, =%s), not \"%s\"", spec->name,
+                     spec->true_word ?: "true", spec->false_word ?: "false", text);
 }
 
 /* The next argument is the value, unless it is plainly another option of ours. */
@@ -288,11 +277,13 @@ static int take_value(struct reader *reader, const struct option_spec *spec, con
     return error_set(err, ERROR_USAGE, "%s needs a value: %s %s", shown, shown, spec->value);
 }
 
-static void note_common(struct reader *reader, const struct option_spec *spec)
+/* Returns whether it is one of common_options. */
+static bool note_common(struct reader *reader, const struct option_spec *spec)
 {
-    reader->wants_help = reader->wants_help || spec == &common_options[0];
-    reader->wants_version = reader->wants_version || spec == &common_options[1];
-    reader->wants_man = reader->wants_man || spec == &common_options[2];
+    reader->wants_help |= spec == &common_options[0];
+    reader->wants_version |= spec == &common_options[1];
+    reader->wants_man |= spec == &common_options[2];
+    return ANY(common, common_options, ARRAY_SIZE(common_options), common == spec);
 }
 
 static int read_long(struct reader *reader, const char *argument, struct error **err)
@@ -303,14 +294,12 @@ static int read_long(struct reader *reader, const char *argument, struct error *
     const char *text = name[length] == '=' ? name + length + 1 : NULL;
     CLEANUP_FREE char *word = xstrndup(name, length);
     CLEANUP_FREE char *shown = xasprintf("--%s", word);
-    const struct option_spec *spec = find_in(program->options, name, length);
-    if (!spec) {
-        spec = find_in(common_options, name, length);
-        if (!spec)
-            return unknown_option(reader->options, shown, word, err);
-        note_common(reader, spec);
+    const struct option_spec *spec =
+        find_in(program->options, name, length) ?: find_in(common_options, name, length);
+    if (!spec)
+        return unknown_option(reader->options, shown, word, err);
+    if (note_common(reader, spec))
         return 0;
-    }
     if (!spec->value)
         return text ? add_flag_with_value(reader, spec, text, err) : add_use(reader, spec, NULL, err);
     int r = text ? 0 : take_value(reader, spec, shown, &text, err);
@@ -323,17 +312,13 @@ static int read_letters(struct reader *reader, const char *argument, struct erro
     const struct option_program *program = reader->options->program;
     for (const char *at = argument + 1; *at; at++) {
         const char shown[] = {'-', *at, '\0'};
-        const struct option_spec *spec = find_letter_in(program->options, *at);
-        if (!spec) {
-            spec = find_letter_in(common_options, *at);
-            if (!spec)
-                return unknown_option(reader->options, strlen(argument) > 2 ? argument : shown,
-                                      strlen(argument) > 3 ? argument + 1 : NULL, err);
-            note_common(reader, spec);
-            continue;
-        }
+        const struct option_spec *spec =
+            find_letter_in(program->options, *at) ?: find_letter_in(common_options, *at);
+        if (!spec)
+            return unknown_option(reader->options, strlen(argument) > 2 ? argument : shown,
+                                  strlen(argument) > 3 ? argument + 1 : NULL, err);
         if (!spec->value) {
-            int r = add_use(reader, spec, NULL, err);
+            int r = note_common(reader, spec) ? 0 : add_use(reader, spec, NULL, err);
             if (r < 0)
                 return r;
             continue;
@@ -500,29 +485,36 @@ static int answer_version(struct options *options, struct error **err)
     return 0;
 }
 
-/* True when the command line asked for a text; it is in options->answer then, or *ret_result is an error. */
-static bool answer(struct reader *reader, int *ret_result, struct error **err)
+static int check_command_line(struct options *options, struct error **err)
+{
+    const struct option_program *program = options->program;
+    if (program->commands && options->command < 0)
+        return error_set(err, ERROR_USAGE, "no command given: see `%s%s%s --help`", program->name,
+                         options->family ? " " : "", options->family ?: "");
+    find_again(options);
+    join_kind_and_name(options);
+    int r = check_applies(options, err);
+    return r < 0 ? r : check_arguments(options, err);
+}
+
+/* Sets options->answer if the command line asked for a text, and otherwise checks that it can run. */
+static int answer_or_check(const struct reader *reader, struct error **err)
 {
     struct options *options = reader->options;
     const struct option_program *program = options->program;
-    *ret_result = 0;
+    bool has_command = options->command >= 0;
+    bool wants_completion = !has_command && str_equal(option_argument(options, 0), "completion");
+    bool is_bare = program->commands && !has_command && options->use_count == 0;
     if (reader->wants_man)
         options->answer = option_man_text(program);
-    else if (reader->wants_help)
-        options->answer = options->command < 0 && options->family
-                              ? option_family_text(program, options->family)
-                              : option_help_text(program, command_of(options));
+    else if (reader->wants_help || (is_bare && !reader->wants_version && !wants_completion))
+        options->answer = !has_command && options->family ? option_family_text(program, options->family)
+                                                          : option_help_text(program, command_of(options));
     else if (reader->wants_version)
-        *ret_result = answer_version(options, err);
-    else if (options->command < 0 && options->argument_count > 0 &&
-             str_equal(options->arguments[0], "completion"))
-        *ret_result = answer_completion(options, err);
-    else if (program->commands && options->command < 0 && options->use_count == 0)
-        options->answer =
-            options->family ? option_family_text(program, options->family) : option_help_text(program, NULL);
+        return answer_version(options, err);
     else
-        return false;
-    return true;
+        return wants_completion ? answer_completion(options, err) : check_command_line(options, err);
+    return 0;
 }
 
 static struct options *options_make(const struct option_program *program, option_variable *variable)
@@ -553,29 +545,15 @@ int option_parse(const struct option_program *program, int argc, char *const *ar
                  struct options **ret, struct error **err)
 {
     CLEANUP_OPTIONS struct options *options = options_make(program, variable);
-    if (argc > 1 && str_equal(argv[1], COMPLETION_COMMAND)) {
-        options->answer = completion_answer(program, argc - 2, argv + 2);
-        *ret = STEAL(options);
-        return 0;
-    }
     struct reader reader = {.options = options, .argc = argc, .argv = argv, .next = 1};
-    int r = read_all(&reader, err);
-    if (r < 0)
-        return r;
-    if (!answer(&reader, &r, err)) {
-        if (program->commands && options->command < 0)
-            return error_set(err, ERROR_USAGE, "no command given: see `%s%s%s --help`", program->name,
-                             options->family ? " " : "", options->family ? options->family : "");
-        find_again(options);
-        join_kind_and_name(options);
-        r = check_applies(options, err);
-        if (r == 0)
-            r = check_arguments(options, err);
-    }
-    if (r < 0)
-        return r;
-    *ret = STEAL(options);
-    return 0;
+    int r = 0;
+    if (argc > 1 && str_equal(argv[1], COMPLETION_COMMAND))
+        options->answer = completion_answer(program, argc - 2, argv + 2);
+    else
+        r = read_all(&reader, err) ?: answer_or_check(&reader, err);
+    if (r == 0)
+        *ret = STEAL(options);
+    return r;
 }
 
 void option_free(struct options *options)

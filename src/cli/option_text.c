@@ -86,13 +86,10 @@ static void add_wrapped(struct buf *out, const char *text, size_t indent, size_t
 static void add_row(struct buf *out, const char *left, size_t width, const char *right)
 {
     size_t length = strlen(left);
-    buf_addf(out, "  %s", left);
-    if (length > width) {
-        buf_add_char(out, '\n');
-        length = 0;
-        buf_add_text(out, "  ");
-    }
-    buf_addf(out, "%*s", (int)(width - length + 2), "");
+    if (length > width)
+        buf_addf(out, "  %s\n%*s", left, (int)width + 4, "");
+    else
+        buf_addf(out, "  %-*s  ", (int)width, left);
     add_wrapped(out, right, width + 4, width + 4);
 }
 
@@ -268,9 +265,10 @@ char *option_version_json(void)
 
 /* --- man page --------------------------------------------------------------------------------------- */
 
-/* roff: backslash, hyphen and a leading control character are escaped. */
-static void man_add(struct buf *out, const char *text)
+/* Adds roff markup as it is, then text with backslash, hyphen and a leading control character escaped. */
+static void man_add(struct buf *out, const char *markup, const char *text)
 {
+    buf_add_text(out, markup);
     bool at_line_start = out->length == 0 || out->data[out->length - 1] == '\n';
     for (; *text; text++) {
         if (at_line_start && (*text == '.' || *text == '\''))
@@ -287,24 +285,19 @@ static void man_add(struct buf *out, const char *text)
 
 static void man_add_entry(struct buf *out, const char *head, const char *text)
 {
-    buf_add_text(out, ".TP\n\\fB");
-    man_add(out, head);
-    buf_add_text(out, "\\fR\n");
-    man_add(out, text);
+    man_add(out, ".TP\n\\fB", head);
+    man_add(out, "\\fR\n", text);
     buf_add_char(out, '\n');
 }
 
-static void man_add_paragraphs(struct buf *out, const char *text, const char *macro)
+/* The markup `first` begins the first paragraph, and `next` each further one. */
+static void man_add_paragraphs(struct buf *out, const char *first, const char *next, const char *text)
 {
-    for (; *text; text++) {
-        if (*text == '\n') {
-            buf_addf(out, "\n%s\n", macro);
-            continue;
-        }
-        const char one[] = {*text, '\0'};
-        man_add(out, one);
+    CLEANUP_FREE char *copy = xstrdup(text);
+    for (char *rest = copy; rest; first = next) {
+        man_add(out, first, strsep(&rest, "\n"));
+        buf_add_char(out, '\n');
     }
-    buf_add_char(out, '\n');
 }
 
 static void man_add_commands(struct buf *out, const struct option_program *program)
@@ -316,10 +309,8 @@ static void man_add_commands(struct buf *out, const struct option_program *progr
         CLEANUP_FREE char *head = xasprintf("%s%s%s", command->name, command->arguments ? " " : "",
                                             command->arguments ? command->arguments : "");
         man_add_entry(out, head, command->help);
-        if (command->more) {
-            buf_add_text(out, ".IP\n");
-            man_add_paragraphs(out, command->more, ".IP");
-        }
+        if (command->more)
+            man_add_paragraphs(out, ".IP\n", ".IP\n", command->more);
     }
     if (program->commands->heading)
         buf_add_text(out, ".SS Other\n");
@@ -372,11 +363,9 @@ static void man_add_examples(struct buf *out, const struct option_program *progr
         return;
     buf_add_text(out, ".SH EXAMPLES\n");
     for (const struct option_example *example = program->examples; example->line; example++) {
-        buf_add_text(out, ".PP\n");
-        man_add(out, example->what);
+        man_add(out, ".PP\n", example->what);
         buf_add_text(out, str_ends_with(example->what, "?") ? "\n" : ":\n");
-        buf_add_text(out, ".PP\n.nf\n    ");
-        man_add(out, example->line);
+        man_add(out, ".PP\n.nf\n    ", example->line);
         buf_add_text(out, "\n.fi\n");
     }
 }
@@ -411,20 +400,14 @@ char *option_man_text(const struct option_program *program)
     for (char *at = title; *at; at++)
         if (*at >= 'a' && *at <= 'z')
             *at = (char)(*at - 'a' + 'A');
-    buf_add_text(&out, ".TH ");
-    man_add(&out, title);
-    buf_addf(&out, " 1 \"\" \"neoset %s\"\n.SH NAME\n", NEOSET_VERSION);
-    man_add(&out, program->name);
-    buf_add_text(&out, " \\- ");
-    man_add(&out, program->summary);
-    buf_add_text(&out, "\n.SH SYNOPSIS\n\\fB");
-    man_add(&out, program->name);
+    man_add(&out, ".TH ", title);
+    man_add(&out, " 1 \"\" \"neoset " NEOSET_VERSION "\"\n.SH NAME\n", program->name);
+    man_add(&out, " \\- ", program->summary);
+    man_add(&out, "\n.SH SYNOPSIS\n\\fB", program->name);
     buf_addf(&out, "\\fR %s%s[\\fIoptions\\fR]\n", program->commands ? "\\fICOMMAND\\fR " : "",
              program->arguments ? "[\\fIargument\\fR ...] " : "");
-    if (program->description) {
-        buf_add_text(&out, ".SH DESCRIPTION\n");
-        man_add_paragraphs(&out, program->description, ".PP");
-    }
+    if (program->description)
+        man_add_paragraphs(&out, ".SH DESCRIPTION\n", ".PP\n", program->description);
     if (program->commands)
         man_add_commands(&out, program);
     man_add_options(&out, program);
@@ -441,15 +424,10 @@ char *option_man_text(const struct option_program *program)
             man_add_entry(&out, number, code->what);
         }
     }
-    if (*NEOSET_SOURCE_URL) {
-        buf_add_text(&out, ".SH BUGS\n");
-        man_add_paragraphs(&out, SOURCE_SENTENCE, ".PP");
-    }
-    if (program->see_also) {
-        buf_add_text(&out, ".SH SEE ALSO\n");
-        man_add(&out, program->see_also);
-        buf_add_char(&out, '\n');
-    }
+    if (*NEOSET_SOURCE_URL)
+        man_add_paragraphs(&out, ".SH BUGS\n", ".PP\n", SOURCE_SENTENCE);
+    if (program->see_also)
+        man_add_paragraphs(&out, ".SH SEE ALSO\n", ".PP\n", program->see_also);
     ENSURE(!out.overflowed);
     return buf_take(&out);
 }

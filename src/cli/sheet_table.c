@@ -45,7 +45,7 @@ struct sheet_table {
 static int compare_places(const void *a, const void *b)
 {
     const struct shown_column *left = a, *right = b;
-    return left->place != right->place ? left->place - right->place : (int)left->index - (int)right->index;
+    return COMPARE(left->place, right->place) ?: COMPARE(left->index, right->index);
 }
 
 struct sheet_table *sheet_table_make(const struct sheet *sheet)
@@ -157,12 +157,9 @@ static void fit_columns(struct sheet_table *table, size_t room)
 
 static void add_spaces(struct buf *out, size_t count)
 {
-    static const char spaces[] = "                                                                ";
-    while (count > 0) {
-        size_t piece = MIN(count, sizeof spaces - 1);
-        buf_add(out, spaces, piece);
-        count -= piece;
-    }
+    char *spaces = buf_extend(out, count);
+    if (spaces)
+        memset(spaces, ' ', count);
 }
 
 /* A line that is being written. */
