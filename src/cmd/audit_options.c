@@ -10,25 +10,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define COMMANDS(X)                                                                                          \
-    X(LIST)                                                                                                  \
-    X(SHOW)                                                                                                  \
-    X(TIMELINE)                                                                                              \
-    X(POSTMORTEM)                                                                                            \
-    X(EXPORT)                                                                                                \
-    X(SQL)                                                                                                   \
-    X(STATS)                                                                                                 \
-    X(IN_DOUBT)                                                                                              \
-    X(RUNS)                                                                                                  \
-    X(VERIFY)                                                                                                \
-    X(BACKUP)                                                                                                \
-    X(TAIL)                                                                                                  \
-    X(SERVE)
-
 enum {
-#define X(name) INDEX_##name,
-    COMMANDS(X)
-#undef X
+    INDEX_LIST,
+    INDEX_SHOW,
+    INDEX_TIMELINE,
+    INDEX_POSTMORTEM,
+    INDEX_EXPORT,
+    INDEX_SQL,
+    INDEX_STATS,
+    INDEX_IN_DOUBT,
+    INDEX_RUNS,
+    INDEX_VERIFY,
+    INDEX_BACKUP,
+    INDEX_TAIL,
+    INDEX_SERVE,
 };
 
 #define OF(name) (UINT64_C(1) << INDEX_##name)
@@ -36,6 +31,7 @@ enum {
 #define OPERATIONS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS))
 #define QUERIES (~(OF(BACKUP) | OF(SERVE)))
 #define SHOWN (~(OF(BACKUP) | OF(SERVE) | OF(POSTMORTEM)))
+#define RECONSTRUCTING (OF(LIST) | OF(POSTMORTEM) | OF(EXPORT) | OF(SQL))
 
 static const struct option_command commands[] = {
     [INDEX_LIST] = {.name = "list",
@@ -136,7 +132,7 @@ static const struct option_spec specs[] = {
      .is_file = true},
     {.name = "reconstruct",
      .help = "need no journal: read what pods, Events and ControllerRevisions still show of StatefulSets",
-     .commands = OF(LIST) | OF(POSTMORTEM) | OF(EXPORT) | OF(SQL)},
+     .commands = RECONSTRUCTING},
     {.name = "from-cluster",
      .help = "read the cluster's journals, and any --journal too; else implied by the next four options",
      .commands = QUERIES},
@@ -364,15 +360,6 @@ const struct option_program audit_program = {
     .see_also = "neoset-controller(1), neosetctl(1)",
 };
 
-static bool takes(const struct options *options, const char *name)
-{
-    uint64_t bit = UINT64_C(1) << option_command_index(options);
-    for (const struct option_spec *spec = specs; spec->name; spec++)
-        if (str_equal(spec->name, name))
-            return spec->commands == 0 || (spec->commands & bit) != 0;
-    UNREACHABLE();
-}
-
 static int filter_times(const struct options *options, int64_t now_us, struct audit_filter *ret,
                         struct error **err)
 {
@@ -399,11 +386,10 @@ static int filter_times(const struct options *options, int64_t now_us, struct au
 
 const char *audit_options_time_without_zone(const struct options *options)
 {
-    static const char *const names[] = {"since", "until"};
-    for (size_t i = 0; takes(options, "since") && i < ARRAY_SIZE(names); i++)
-        if (option_text(options, names[i]) && when_lacks_zone(option_text(options, names[i])))
-            return option_text(options, names[i]);
-    return NULL;
+    const char *since = option_text(options, "since"), *until = option_text(options, "until");
+    if (since && when_lacks_zone(since))
+        return since;
+    return until && when_lacks_zone(until) ? until : NULL;
 }
 
 void audit_objects_done(struct audit_objects *objects)
@@ -437,29 +423,23 @@ static int add_objects(const char *text, struct audit_objects *objects, struct e
 int audit_options_filter(const struct options *options, int64_t now_us, struct audit_filter *ret,
                          struct audit_objects *objects, struct error **err)
 {
-    *ret = (struct audit_filter){0};
-    if (takes(options, "namespace"))
-        ret->namespace = option_text(options, "namespace");
+    /* The parser has rejected the options that the command does not take, so those are unset. */
+    *ret = (struct audit_filter){.namespace = option_text(options, "namespace"),
+                                 .kind = option_text(options, "kind"),
+                                 .operation_kind = option_text(options, "operation-kind"),
+                                 .outcome = option_text(options, "outcome"),
+                                 .is_troubled = option_flag(options, "troubled"),
+                                 .reason = option_text(options, "reason"),
+                                 .actor = option_text(options, "actor")};
     if (ret->namespace && !*ret->namespace)
         return error_set(err, ERROR_USAGE, "--namespace \"\": give a name, or --all-namespaces");
     if (ret->namespace && option_flag(options, "all-namespaces"))
         return error_set(err, ERROR_USAGE,
                          "--namespace and --all-namespaces contradict each other: give one of them");
-    if (takes(options, "kind"))
-        ret->kind = option_text(options, "kind");
-    if (takes(options, "operation-kind"))
-        ret->operation_kind = option_text(options, "operation-kind");
-    if (takes(options, "outcome"))
-        ret->outcome = option_text(options, "outcome");
-    if (takes(options, "troubled")) {
-        ret->is_troubled = option_flag(options, "troubled");
-        ret->reason = option_text(options, "reason");
-        ret->actor = option_text(options, "actor");
-    }
-    int r = takes(options, "since") ? filter_times(options, now_us, ret, err) : 0;
-    if (r == 0 && takes(options, "limit"))
+    int r = filter_times(options, now_us, ret, err);
+    if (r == 0)
         r = option_number(options, "limit", INT64_C(1000000000), &ret->limit, err);
-    for (int i = 0; r == 0 && takes(options, "for") && i < option_count(options, "for"); i++)
+    for (int i = 0; r == 0 && i < option_count(options, "for"); i++)
         r = add_objects(option_text_at(options, "for", i), objects, err);
     ret->objects = objects->items;
     ret->object_count = objects->count;
@@ -470,7 +450,8 @@ int audit_options_filter(const struct options *options, int64_t now_us, struct a
 
 bool audit_options_reconstruct(const struct options *options)
 {
-    return takes(options, "reconstruct") && option_flag(options, "reconstruct");
+    /* Completion asks about a line that nothing has checked. */
+    return (RECONSTRUCTING >> option_command_index(options) & 1) && option_flag(options, "reconstruct");
 }
 
 static int open_default(struct audit *audit, struct error **err)

@@ -360,10 +360,8 @@ static int run_backup(struct audit *audit, const char *target, struct error **er
         return r == -ERROR_NOT_FOUND ? -ERROR_FAILED : r;
     if (str_equal(target, "-"))
         return 0;
-    CLEANUP_FREE char *sentence =
-        xasprintf("%s is a backup of %s; check it with `neoset-audit verify --journal %s`", target,
-                  audit->journals[0].meta->path, target);
-    say(sentence);
+    audit_say(audit, "%s is a backup of %s; check it with `neoset-audit verify --journal %s`", target,
+              audit->journals[0].meta->path, target);
     return 0;
 }
 
