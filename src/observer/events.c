@@ -316,8 +316,9 @@ static void listed(void *context, const struct kube_answer *response)
     schedule_start(observer, &lister->schedule, lister->next_boot_us);
 }
 
-static void list_due(struct event_lister *lister)
+void events_list_due(void *context)
 {
+    struct event_lister *lister = context;
     struct observer *observer = lister->observer;
     int64_t now_us = env_boot_us(observer->env);
     lister->schedule.timer = NULL;
@@ -344,18 +345,6 @@ static void list_due(struct event_lister *lister)
     CLEANUP_FREE char *path =
         pod_events_path(workload->namespace, json_str(owner, MEMBER_UID) ?: reader->uid);
     reader->call = kube_get(manager_services(observer->manager)->client, path, TIMEOUT_US, listed, lister);
-}
-
-void events_list_for_history(void *context)
-{
-    struct observer *observer = context;
-    list_due(&observer->for_history);
-}
-
-void events_list_for_repair(void *context)
-{
-    struct observer *observer = context;
-    list_due(&observer->for_repair);
 }
 
 const struct pod_warnings *observer_warnings(struct observer *observer, const char *namespace,

@@ -124,8 +124,8 @@ void schedule_start(struct observer *observer, struct schedule *schedule, int64_
     env_timer_cancel(observer->env, &schedule->timer);
     schedule->timer_boot_us = due_us;
     BLAME_SCOPE(NULL);
-    schedule->timer =
-        env_timer_start(observer->env, MAX(0, due_us - env_boot_us(observer->env)), schedule->run, observer);
+    schedule->timer = env_timer_start(observer->env, MAX(0, due_us - env_boot_us(observer->env)),
+                                      schedule->run, schedule->context);
 }
 
 void schedule_add(struct observer *observer, struct schedule *schedule, const struct subject *subject,

@@ -117,10 +117,8 @@ static const char *known_reason(const char *reason)
         "ProbeWarning",
         "Unhealthy",
     };
-    for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-        if (str_equal(reason, known[i]))
-            return known[i];
-    return "Unknown";
+    const char *const *found = FIND(each, known, ARRAY_SIZE(known), str_equal(reason, *each));
+    return found ? *found : "Unknown";
 }
 
 static int64_t time_or(const cJSON *object, const char *key, int64_t fallback_us)
