@@ -176,14 +176,18 @@ static void on_metadata(void *context, const struct child_result *result)
         chart_background(archive->archives->shared, write_cache, end_attempt, archive);
 }
 
+static void read_metadata(struct archive *archive)
+{
+    const char *const arguments[] = {"show", "chart", archive->attempt->path, NULL};
+    helm_run(archive->archives->helm, helm_program_for(&archive->version), arguments, on_metadata, archive);
+}
+
 static void on_verified(void *context, const struct child_result *result)
 {
-    struct archive *archive = context;
     if (result->exit_code == 0)
-        helm_show_chart(archive->archives->helm, helm_program_for(&archive->version), archive->attempt->path,
-                        on_metadata, archive);
+        read_metadata(context);
     else
-        fail_with_helm(archive, "the signature does not verify", result);
+        fail_with_helm(context, "the signature does not verify", result);
 }
 
 static void on_copied(void *context)
@@ -194,11 +198,11 @@ static void on_copied(void *context)
         end_attempt(archive);
     } else if (archive->pulled) {
         CLEANUP_FREE char *keyring = xasprintf("%s.keyring", attempt->path);
-        helm_verify(archive->archives->helm, helm_program_for(&archive->version), attempt->path, keyring,
-                    on_verified, archive);
+        const char *const arguments[] = {"verify", attempt->path, "--keyring", keyring, NULL};
+        helm_run(archive->archives->helm, helm_program_for(&archive->version), arguments, on_verified,
+                 archive);
     } else {
-        helm_show_chart(archive->archives->helm, helm_program_for(&archive->version), attempt->path,
-                        on_metadata, archive);
+        read_metadata(archive);
     }
 }
 
@@ -275,8 +279,8 @@ static void on_content_downloaded(void *context)
     if (attempt->failure)
         end_attempt(archive);
     else
-        download_start(archive->archives->repository->downloads, &request, &attempt->provenance,
-                       on_provenance_downloaded, archive);
+        download_start(archive->archives->shared, &request, &attempt->provenance, on_provenance_downloaded,
+                       archive);
 }
 
 static void poll_index(struct archive *archive)
@@ -298,7 +302,7 @@ static void poll_index(struct archive *archive)
          * follows the next refresh of the index. */
         archive->retry_us = repository->refresh_us;
     } else {
-        download_start(repository->downloads, &request, &attempt->content, on_content_downloaded, archive);
+        download_start(repository->shared, &request, &attempt->content, on_content_downloaded, archive);
     }
 }
 

@@ -237,7 +237,7 @@ struct charts *charts_make(struct env *env, struct chart_settings *settings)
     struct chart_shared *shared = &charts->shared;
     *shared = (struct chart_shared){
         .env = env, .settings = *settings, .changed = on_changed, .destroy = destroy, .context = charts};
-    charts->repository = (struct repository){.shared = shared, .downloads = downloads_make(shared)};
+    charts->repository = (struct repository){.shared = shared};
     charts->archives = (struct archives){.shared = shared,
                                          .helm = helm_make(shared),
                                          .repository = &charts->repository,
@@ -255,6 +255,6 @@ void charts_free(struct charts *charts)
     while (charts->calls)
         free_call(charts->calls);
     helm_free(charts->archives.helm);
-    downloads_free(charts->repository.downloads);
+    downloads_cancel(&charts->shared);
     chart_close(&charts->shared);
 }

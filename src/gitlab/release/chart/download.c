@@ -10,7 +10,7 @@ enum { REDIRECTS_MAX = 10, CA_FILE_MAX = 1 << 20 };
 static const int64_t timeout_us = 30 * US_PER_S; /* for one file, with its redirects */
 
 struct download {
-    struct downloads *downloads;
+    struct chart_shared *shared;
     struct url repository;
     struct url url;
     struct http_server server;
@@ -26,11 +26,6 @@ struct download {
     struct download *next;
 };
 
-struct downloads {
-    struct chart_shared *shared;
-    struct download *running;
-};
-
 void download_result_done(struct download_result *result)
 {
     error_free(result->failure);
@@ -41,7 +36,7 @@ void download_result_done(struct download_result *result)
 
 static void free_download(struct download *download)
 {
-    struct env *env = download->downloads->shared->env;
+    struct env *env = download->shared->env;
     env_http_cancel(env, &download->http);
     env_timer_cancel(env, &download->timer);
     url_done(&download->repository);
@@ -63,7 +58,7 @@ static void finish(void *context)
         failure->text = chart_quote(NULL, text);
     }
     download->timer = NULL;
-    DL_DELETE(download->downloads->running, download);
+    DL_DELETE(download->shared->downloads, download);
     download->done(download->context);
     free_download(download);
 }
@@ -84,7 +79,7 @@ static void on_response(void *context, const struct http_answer *answer);
 static void send_request(struct download *download)
 {
     static const struct http_callbacks callbacks = {.on_data = on_data, .on_done = on_response};
-    struct env *env = download->downloads->shared->env;
+    struct env *env = download->shared->env;
     const struct url *url = &download->url;
     const struct url *repository = &download->repository;
     bool same_origin = str_equal(url->scheme, repository->scheme) && str_equal(url->host, repository->host);
@@ -171,7 +166,7 @@ static void extend_path(struct url *url, const char *suffix)
 
 static int prepare(struct download *download, const struct download_request *request, struct error **err)
 {
-    const struct chart_shared *shared = download->downloads->shared;
+    const struct chart_shared *shared = download->shared;
     const struct chart_settings *settings = &shared->settings;
     if (!url_resolve(NULL, settings->repository, &download->repository))
         return error_set(err, ERROR_INVALID,
@@ -196,18 +191,18 @@ static int prepare(struct download *download, const struct download_request *req
     return 0;
 }
 
-void download_start(struct downloads *downloads, const struct download_request *request,
+void download_start(struct chart_shared *shared, const struct download_request *request,
                     struct download_result *result, env_callback *done, void *context)
 {
-    struct env *env = downloads->shared->env;
+    struct env *env = shared->env;
     struct download *download = xmalloc(sizeof(*download));
-    *download = (struct download){.downloads = downloads,
+    *download = (struct download){.shared = shared,
                                   .etag = xstrdup_or_null(request->etag),
                                   .deadline_us = env_boot_us(env) + timeout_us,
                                   .result = result,
                                   .done = done,
                                   .context = context};
-    DL_APPEND(downloads->running, download);
+    DL_APPEND(shared->downloads, download);
     download_result_done(result);
     result->body = BUF_INIT(request->size_max);
     if (prepare(download, request, &result->failure) < 0)
@@ -216,17 +211,9 @@ void download_start(struct downloads *downloads, const struct download_request *
         send_request(download);
 }
 
-struct downloads *downloads_make(struct chart_shared *shared)
-{
-    struct downloads *downloads = xcalloc(1, sizeof(*downloads));
-    downloads->shared = shared;
-    return downloads;
-}
-
-void downloads_free(struct downloads *downloads)
+void downloads_cancel(struct chart_shared *shared)
 {
     struct download *download, *next;
-    DL_FOREACH_SAFE (downloads->running, download, next)
+    DL_FOREACH_SAFE (shared->downloads, download, next)
         free_download(download);
-    free(downloads);
 }

@@ -21,10 +21,8 @@ struct download_result {
 };
 void download_result_done(struct download_result *result);
 
-struct downloads;
-struct downloads *downloads_make(struct chart_shared *shared);
 /* No callback comes any more. */
-void downloads_free(struct downloads *downloads);
+void downloads_cancel(struct chart_shared *shared);
 /* Replaces *result, then calls done from the loop. */
-void download_start(struct downloads *downloads, const struct download_request *request,
+void download_start(struct chart_shared *shared, const struct download_request *request,
                     struct download_result *result, env_callback *done, void *context);

@@ -138,6 +138,12 @@ void helm_free(struct helm *helm)
     free(helm);
 }
 
+void helm_run(struct helm *helm, enum helm_program program, const char *const *arguments,
+              env_child_done *done, void *context)
+{
+    enqueue(helm, make_run(helm, program, arguments), done, context);
+}
+
 static int cannot_run(const char *problem, struct error **err)
 {
     return error_set(err, ERROR_FAILED,
@@ -223,9 +229,8 @@ int helm_poll_version(struct helm *helm, enum helm_program program, const char *
     if (binary->problem && env_boot_us(helm->shared->env) < binary->retry_us)
         return cannot_run(binary->problem, err);
     if (!binary->asking_version)
-        enqueue(helm,
-                make_run(helm, program, (const char *[]){"version", "--template", "{{.Version}}", NULL}),
-                on_version, binary);
+        helm_run(helm, program, (const char *[]){"version", "--template", "{{.Version}}", NULL}, on_version,
+                 binary);
     binary->asking_version = true;
     return CHART_PENDING;
 }
@@ -242,19 +247,6 @@ bool helm_can_verify(const char *version)
     long major = strtol(version + (version[0] == 'v'), &end, 10);
     long minor = *end == '.' ? strtol(end + 1, NULL, 10) : 0;
     return major > 4 || (major == 4 && minor >= 2) || (major == 3 && minor >= 22);
-}
-
-void helm_verify(struct helm *helm, enum helm_program program, const char *archive, const char *keyring,
-                 env_child_done *done, void *context)
-{
-    enqueue(helm, make_run(helm, program, (const char *[]){"verify", archive, "--keyring", keyring, NULL}),
-            done, context);
-}
-
-void helm_show_chart(struct helm *helm, enum helm_program program, const char *archive, env_child_done *done,
-                     void *context)
-{
-    enqueue(helm, make_run(helm, program, (const char *[]){"show", "chart", archive, NULL}), done, context);
 }
 
 void helm_template(struct helm *helm, enum helm_program program, const char *archive,

@@ -27,10 +27,8 @@ bool helm_is_missing(const struct helm *helm, enum helm_program program);
 bool helm_can_verify(const char *version);
 
 /* Paths are absolute: Helm takes a relative path that is missing for the name of a remote chart. */
-void helm_verify(struct helm *helm, enum helm_program program, const char *archive, const char *keyring,
-                 env_child_done *done, void *context);
-void helm_show_chart(struct helm *helm, enum helm_program program, const char *archive, env_child_done *done,
-                     void *context);
+void helm_run(struct helm *helm, enum helm_program program, const char *const *arguments,
+              env_child_done *done, void *context);
 void helm_template(struct helm *helm, enum helm_program program, const char *archive,
                    const struct chart_request *request, env_child_done *done, void *context);
 

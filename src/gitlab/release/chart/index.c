@@ -134,8 +134,7 @@ static int add_json_entries(const cJSON *entries, struct chart_index *ret, struc
     struct chart_index index = {0};
     JSON_EACH (entry, entries) {
         const cJSON *urls = json_get(entry, "urls");
-        const char *url =
-            cJSON_IsArray(urls) && cJSON_IsString(urls->child) ? urls->child->valuestring : NULL;
+        const char *url = cJSON_IsArray(urls) ? cJSON_GetStringValue(urls->child) : NULL;
         const char *problem = add_entry(&index, json_str(entry, "version"), url);
         if (problem) {
             chart_index_done(&index);

@@ -137,10 +137,8 @@ static int add_object(struct parser *parser, const cJSON *tree, struct error **e
         return error_set(err, ERROR_TOO_LARGE, "the chart renders more than %d objects", OBJECTS_MAX);
     collapse_env(tree);
     const cJSON *metadata = json_get(tree, "metadata");
-    render->objects = xreallocarray(render->objects, render->count + 1, sizeof(*render->objects));
-    struct chart_object *object = &render->objects[render->count++];
     CLEANUP_FREE char *json = json_print(tree);
-    *object = (struct chart_object){
+    const struct chart_object parsed = {
         .api_version = xstrdup(json_str(tree, "apiVersion")),
         .kind = xstrdup(json_str(tree, "kind")),
         .name = xstrdup(json_str(metadata, "name")),
@@ -149,6 +147,7 @@ static int add_object(struct parser *parser, const cJSON *tree, struct error **e
         .hook = xstrdup_or_null(json_str(metadata, "annotations", "helm.sh/hook")),
         .json = xstrdup(json), /* without the printer's spare room */
     };
+    const struct chart_object *object = APPEND(render->objects, render->count, parsed);
     note_gitlab_version(parser, object, tree);
     const struct chart_object *first = find_object(render, object, parser->namespace);
     if (first && first != object)

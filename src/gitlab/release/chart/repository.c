@@ -66,7 +66,7 @@ int repository_poll(struct repository *repository, struct error **err)
         repository->started_us = now_us;
         const struct download_request request = {
             .url = "index.yaml", .etag = repository->contents.etag, .size_max = INDEX_MAX};
-        download_start(repository->downloads, &request, &repository->download, on_downloaded, repository);
+        download_start(repository->shared, &request, &repository->download, on_downloaded, repository);
     }
     if (repository->refreshing)
         return CHART_PENDING;

@@ -13,10 +13,9 @@ struct repository_contents {
     char *etag;
 };
 
-/* Zero but for shared and downloads at first. */
+/* Zero but for shared at first. */
 struct repository {
     struct chart_shared *shared;
-    struct downloads *downloads;
     /* The outcome of the last refresh: */
     bool known; /* there was one */
     struct error *failure;

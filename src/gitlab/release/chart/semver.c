@@ -89,12 +89,9 @@ static int compare_prereleases(const char *a, const char *b)
 
 int semver_compare(const struct semver *a, const struct semver *b)
 {
-    if (a->major != b->major)
-        return a->major - b->major;
-    if (a->minor != b->minor)
-        return a->minor - b->minor;
-    if (a->patch != b->patch)
-        return a->patch - b->patch;
+    int by_numbers = (a->major - b->major) ?: (a->minor - b->minor) ?: (a->patch - b->patch);
+    if (by_numbers != 0)
+        return by_numbers;
     if (!a->prerelease || !b->prerelease)
         return b->prerelease - a->prerelease;
     return compare_prereleases(a->text + strcspn(a->text, "-") + 1, b->text + strcspn(b->text, "-") + 1);

@@ -21,8 +21,9 @@ struct chart_shared {
     struct chart_settings settings;
     env_callback *changed;
     env_callback *destroy;
-    void *context; /* of both */
-    unsigned jobs; /* in the background */
+    void *context;              /* of both */
+    unsigned jobs;              /* in the background */
+    struct download *downloads; /* under way */
     bool closed;
 };
 

@@ -199,14 +199,14 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
         resize_free(resize);
     }
     resize = xcalloc(1, sizeof(*resize));
-    resize->release = release;
-    resize->failure = failure;
-    resize->kind = kind;
-    resize->namespace = xstrdup(ref->namespace);
-    resize->name = xstrdup(ref->name);
-    resize->digest = xstrdup_or_null(digest);
-    resize->desired = object ? release_object_tree(object) : NULL;
-    resize->origin = object ? operation_origin(pass) : json_new_object();
+    *resize = (struct resize){.release = release,
+                              .failure = failure,
+                              .kind = kind,
+                              .namespace = xstrdup(ref->namespace),
+                              .name = xstrdup(ref->name),
+                              .digest = xstrdup_or_null(digest),
+                              .desired = object ? release_object_tree(object) : NULL,
+                              .origin = object ? operation_origin(pass) : json_new_object()};
     json_add_str(resize->origin, HISTORY_OWNER, release->owner);
     LL_PREPEND(release->resizes, resize);
     resize->drive = managed_resize_start(
@@ -229,6 +229,13 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
             .ended = ended,
             .context = resize});
     return report_running(pass, resize);
+}
+
+static bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live)
+{
+    CLEANUP_JSON cJSON *desired = release_object_tree(statefulset);
+    CLEANUP_FREE char *wanted = recreate_sizes_text(desired), *current = recreate_sizes_text(live);
+    return !str_equal(wanted, current);
 }
 
 enum progress resize_await(struct pass *pass, const struct release_object *statefulset)
@@ -259,14 +266,6 @@ struct object_set *resize_other_changes(const struct pass *pass, const struct re
     CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
     recreate_hold_back(tree, live);
     return object_set_of_form(statefulset, tree);
-}
-
-bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live)
-{
-    CLEANUP_JSON cJSON *desired = release_object_tree(statefulset);
-    CLEANUP_FREE char *wanted = recreate_sizes_text(desired);
-    CLEANUP_FREE char *current = recreate_sizes_text(live);
-    return !str_equal(wanted, current);
 }
 
 static enum progress start_for(struct pass *pass, const struct release_object *statefulset, const cJSON *live)

@@ -29,9 +29,7 @@ cJSON *fields_parse_key(const char *element)
 
 const char *fields_author(const cJSON *entry)
 {
-    const char *manager = json_str(entry, "manager");
-    if (!manager)
-        return "";
+    const char *manager = json_str(entry, "manager") ?: "";
     const char *colon = str_starts_with(manager, RELEASE_KEPT_MANAGER)
                             ? strchr(manager + strlen(RELEASE_KEPT_MANAGER), ':')
                             : NULL;

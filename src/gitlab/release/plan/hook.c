@@ -43,9 +43,7 @@ static long weight_of(const struct release_object *hook)
 static int compare_hooks(const void *one, const void *other)
 {
     const struct ranked_hook *a = one, *b = other;
-    if (a->weight != b->weight)
-        return COMPARE(a->weight, b->weight);
-    return strcmp(a->hook->name, b->hook->name) ?: COMPARE(a->position, b->position);
+    return COMPARE(a->weight, b->weight) ?: strcmp(a->hook->name, b->hook->name) ?: COMPARE(a->position, b->position);
 }
 
 void hook_sort(struct release_object **hooks, size_t count)

@@ -96,8 +96,7 @@ static void object_unref(struct release_object *object)
 cJSON *release_object_tree(const struct release_object *object)
 {
     cJSON *tree = NULL;
-    int result = json_parse(object->json, strlen(object->json), &tree, NULL);
-    ENSURE(result == 0);
+    ENSURE(json_parse(object->json, strlen(object->json), &tree, NULL) == 0);
     return tree;
 }
 

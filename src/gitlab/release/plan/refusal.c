@@ -72,10 +72,7 @@ static const char *complaint(const cJSON *cause)
 
 static bool are_all_immutable(const cJSON *causes)
 {
-    JSON_EACH (cause, causes)
-        if (!json_bool_or(cause, "immutable", false))
-            return false;
-    return causes != NULL;
+    return causes && !JSON_ANY(cause, causes, !json_bool_or(cause, "immutable", false));
 }
 
 static char *join_complaints(const cJSON *causes)
@@ -101,8 +98,7 @@ char *refusal_describe(const struct kube_ref *ref, const cJSON *causes)
     else if (is_immutable)
         remedy =
             "Restore the previous value in spec.chart.values, or delete the object to have it recreated.";
-    return xasprintf("Cannot apply %s %s: %s. %s", kube_resource_info(ref->resource)->kind, ref->name, text,
-                     remedy);
+    return xasprintf("Cannot apply %s %s: %s. %s", ref_kind(ref), ref->name, text, remedy);
 }
 
 char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, const char *drift,
@@ -120,8 +116,7 @@ char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, con
         return NULL;
     CLEANUP_FREE char *text = join_complaints(causes);
     return xasprintf(
-        "Cannot restore %s %s, which was edited in the cluster: %s. %s",
-        kube_resource_info(ref->resource)->kind, ref->name, text,
+        "Cannot restore %s %s, which was edited in the cluster: %s. %s", ref_kind(ref), ref->name, text,
         policy_keeps(ref->resource, NULL)
             ? "Make spec.chart.values match the edit, or save the object's data and replace it yourself."
             : "Delete the object to have it recreated.");
@@ -129,10 +124,7 @@ char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, con
 
 bool refusal_is_about_addresses(const cJSON *causes)
 {
-    JSON_EACH (cause, causes)
-        if (!is_address(cause))
-            return false;
-    return causes != NULL;
+    return causes && !JSON_ANY(cause, causes, !is_address(cause));
 }
 
 static bool has_node_port(const cJSON *spec, int64_t number)

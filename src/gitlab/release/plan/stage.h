@@ -26,6 +26,8 @@ const struct stage_info *stage_info(enum upgrade_stage stage);
 
 /* status.upgrade describes the hop to this chart. */
 bool stage_has_begun(const cJSON *core, const struct object_set *chart);
+/* The stage in status.upgrade, or -1. */
+int stage_recorded(const cJSON *core);
 /* The stage that the hop to this chart has reached, else its first one. */
 enum upgrade_stage stage_current(const cJSON *core, const struct object_set *chart);
 enum upgrade_stage stage_after(enum upgrade_stage stage, const cJSON *core, const struct object_set *chart);
