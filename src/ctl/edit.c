@@ -63,8 +63,7 @@ static int check(const struct edit *edit, const cJSON *set, struct error **err)
 /* NULL if the edit does not name this container. */
 static const char *wanted_image(const struct edit *edit, const cJSON *container)
 {
-    const char *image = json_str(edit->images, json_str(container, "name"));
-    return image ? image : json_str(edit->images, "*");
+    return json_str(edit->images, json_str(container, "name")) ?: json_str(edit->images, "*");
 }
 
 /* A merge patch of the pod template, empty if nothing changes. It replaces a list as a whole. */
@@ -130,8 +129,8 @@ static int fill_edit(void *context, const cJSON *set, struct step_request *reque
 
 static void tell_next(const struct ctl_server *server, const char *name, const cJSON *set, struct buf *text)
 {
-    struct intern *pool = intern_make();
-    struct cached_set *fact = cached_set_make(pool, set);
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *fact = cached_set_make(pool, set);
     if (fact && fact->spec.strategy == NEOSET_ON_DELETE)
         buf_add_text(text, "the update strategy is OnDelete: delete each pod to update it\n");
     else if (fact && fact->spec.partition > 0)
@@ -142,8 +141,6 @@ static void tell_next(const struct ctl_server *server, const char *name, const c
                       "the template has a release that the order was holding back: a failing pod gets it, "
                       "and the others may still wait. See: neosetctl why %s -n %s",
                       name, server->namespace);
-    cached_set_free(fact);
-    intern_free(pool);
     bool is_paused = json_bool_or(json_get(set, "spec", "updateStrategy"), "pause", false);
     ctl_add_hint_after_write(text, name, server->namespace, is_paused);
 }
@@ -183,14 +180,6 @@ int ctl_restart(struct ctl_server *server, const char *name, const struct option
     return run(server, name, &edit, option_flag(options, "dry-run"), out, err);
 }
 
-static bool is_printable_word(const char *text)
-{
-    for (; *text; text++)
-        if (*text <= ' ' || *text > '~')
-            return false;
-    return true;
-}
-
 int ctl_set_image(struct ctl_server *server, const char *name, const struct options *options, struct out *out,
                   struct error **err)
 {
@@ -199,8 +188,8 @@ int ctl_set_image(struct ctl_server *server, const char *name, const struct opti
     buf_add_text(&action, "set image");
     for (int i = 1; i < option_argument_count(options); i++) {
         const char *pair = option_argument(options, i), *equals = strchr(pair, '=');
-        if (!equals || equals == pair || !equals[1] || !is_printable_word(pair) ||
-            strlen(pair) > ARGUMENT_BYTES_MAX)
+        bool is_printable = !ANY(byte, pair, strlen(pair), *byte <= ' ' || *byte > '~');
+        if (!equals || equals == pair || !equals[1] || !is_printable || strlen(pair) > ARGUMENT_BYTES_MAX)
             return error_set(err, ERROR_USAGE,
                              "expected CONTAINER=IMAGE, such as db=mysql:8.4, in at most %d characters "
                              "without spaces, not \"%.80s\"",

@@ -62,25 +62,14 @@ int ctl_settle_check(const struct ctl_settle *settle, struct error **err)
 /* --- the step ------------------------------------------------------------------------------------------- */
 
 struct step_search {
-    const char *key;
+    const struct ctl_settle *settle;
+    const char *namespace;
     bool is_found;
-    char *object; /* "Pod" */
-    char *namespace, *name;
+    int result; /* of check_object() */
+    struct error **err;
 };
 
-static bool take_step(void *context, const struct journal_step_record *step)
-{
-    struct step_search *search = context;
-    if (!str_equal(step->key, search->key))
-        return true;
-    search->is_found = true;
-    search->object = xstrdup_or_null(step->intent.object);
-    search->namespace = xstrdup_or_null(step->intent.namespace);
-    search->name = xstrdup_or_null(step->intent.name);
-    return false;
-}
-
-static int check_object(const struct step_search *search, const char *namespace,
+static int check_object(const struct journal_entry *intent, const char *namespace,
                         const struct ctl_settle *settle, struct error **err)
 {
     enum kube_resource resource = KUBE_POD;
@@ -88,36 +77,40 @@ static int check_object(const struct step_search *search, const char *namespace,
     int r = ctl_object_parse(settle->object, &resource, &name, err);
     if (r < 0)
         return r;
-    if (str_equal(search->object, kube_resource_info(resource)->kind) && str_equal(search->name, name) &&
-        str_equal(search->namespace, namespace))
+    if (str_equal(intent->object, kube_resource_info(resource)->kind) && str_equal(intent->name, name) &&
+        str_equal(intent->namespace, namespace))
         return 0;
     CLEANUP_FREE char *reason = str_shell_word(settle->reason);
     return error_set(err, ERROR_REFUSED,
                      "step %s was not written to %s in namespace %s: run `neosetctl settle %s/%s -n %s "
                      "--step %s --as %s --reason %s`",
-                     settle->key, settle->object, namespace, search->object, search->name, search->namespace,
+                     settle->key, settle->object, namespace, intent->object, intent->name, intent->namespace,
                      settle->key, settle->as, reason);
+}
+
+static bool take_step(void *context, const struct journal_step_record *step)
+{
+    struct step_search *search = context;
+    search->is_found = str_equal(step->key, search->settle->key);
+    if (search->is_found)
+        search->result = check_object(&step->intent, search->namespace, search->settle, search->err);
+    return !search->is_found;
 }
 
 int ctl_settle_find(struct audit *journals, const char *namespace, const struct ctl_settle *settle,
                     struct error **err)
 {
-    struct step_search search = {.key = settle->key};
+    struct step_search search = {.settle = settle, .namespace = namespace, .err = err};
     int r = 0;
     for (size_t i = 0; r == 0 && i < journals->count && !search.is_found; i++)
         r = journal_read_open_steps(journals->journals[i].reader, take_step, &search, err);
-    if (r == 0 && search.is_found)
-        r = check_object(&search, namespace, settle, err);
-    else if (r == 0 && journals->count > 0)
-        r = error_set(err, ERROR_REFUSED,
-                      "no open step of %s%s has the key %s: the step already has an outcome or belongs to "
-                      "another journal. List the steps in doubt with `neoset-audit in-doubt --journal %s`",
-                      journals->journals[0].meta->path, journals->count > 1 ? " or the others" : "",
-                      settle->key, journals->journals[0].meta->path);
-    free(search.object);
-    free(search.namespace);
-    free(search.name);
-    return r;
+    if (r < 0 || search.is_found || journals->count == 0)
+        return r ?: search.result;
+    return error_set(err, ERROR_REFUSED,
+                     "no open step of %s%s has the key %s: the step already has an outcome or belongs to "
+                     "another journal. List the steps in doubt with `neoset-audit in-doubt --journal %s`",
+                     journals->journals[0].meta->path, journals->count > 1 ? " or the others" : "",
+                     settle->key, journals->journals[0].meta->path);
 }
 
 /* --- the annotation ------------------------------------------------------------------------------------- */

@@ -21,12 +21,6 @@ struct preview {
     struct cached_set *set;
 };
 
-static __attribute__((format(printf, 2, 3))) void warn(const struct preview *preview, const char *format, ...)
-{
-    CLEANUP_FREE char *warning = FORMAT_ARGUMENTS(format);
-    warnings_print(&preview->adoption->wanted->server->warnings, warning);
-}
-
 /* The caller frees it. */
 static cJSON *make_pod(const struct preview *preview, const cJSON *template, const char *name)
 {
@@ -65,11 +59,12 @@ static void check_hooks(const struct preview *preview)
         CLEANUP_VERDICT struct ctl_verdict verdict =
             ctl_try_hook(&preview->adoption->session, preview->set, kind);
         if (verdict.state == DRY_RUN_REJECTED)
-            warn(preview,
-                 "the %s hook of NeoSet %s cannot run, because the API server rejects its pod: %s. Correct "
-                 "the hook or the policy before the next %s",
-                 hook_kind_text(kind), preview->set->name, verdict.words,
-                 kind == HOOK_BEFORE_SCALE_DOWN ? "scale-down" : "rollout");
+            warnings_printf(
+                &preview->adoption->wanted->server->warnings,
+                "the %s hook of NeoSet %s cannot run, because the API server rejects its pod: %s. Correct "
+                "the hook or the policy before the next %s",
+                hook_kind_text(kind), preview->set->name, verdict.words,
+                kind == HOOK_BEFORE_SCALE_DOWN ? "scale-down" : "rollout");
     }
 }
 
@@ -88,10 +83,11 @@ static int check_pods(const struct preview *preview, struct error **err)
     if (verdict.state == DRY_RUN_ACCEPTED)
         check_hooks(preview);
     else
-        warn(preview,
-             "it is unchecked whether NeoSet %s can replace a lost pod, because your dry run of a pod "
-             "failed: %s. Check that no admission policy rejects the owner kind NeoSet",
-             name, verdict.words);
+        warnings_printf(
+            &preview->adoption->wanted->server->warnings,
+            "it is unchecked whether NeoSet %s can replace a lost pod, because your dry run of a pod "
+            "failed: %s. Check that no admission policy rejects the owner kind NeoSet",
+            name, verdict.words);
     return 0;
 }
 
@@ -156,19 +152,19 @@ static void check_manifest(const struct preview *preview)
     if (!declared)
         return;
     CLEANUP_FREE char *from = json_print(live_template(preview)), *to = json_print(declared);
-    struct template_diff diff;
+    CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(from, to, &diff);
     const char *field = diff.recreate ? diff.recreate : diff.resources;
     CLEANUP_FREE char *why = field ? compare_pods(preview, declared, field) : NULL;
     if (field && !why && !admitted_may_explain(&diff, true))
         why = xasprintf("the manifest sets more than the template, from %s on", field);
     if (why)
-        warn(preview,
-             "deploying your unchanged manifest as NeoSet %s may recreate its pods. Admission or a later "
-             "edit has changed the StatefulSet's template: %s. Copy the live value into your manifest, and "
-             "check it with `neosetctl plan`",
-             preview->set->name, why);
-    template_diff_done(&diff);
+        warnings_printf(
+            &preview->adoption->wanted->server->warnings,
+            "deploying your unchanged manifest as NeoSet %s may recreate its pods. Admission or a later "
+            "edit has changed the StatefulSet's template: %s. Copy the live value into your manifest, and "
+            "check it with `neosetctl plan`",
+            preview->set->name, why);
 }
 
 int adoption_try_pod(struct adoption *adoption, const struct sight *sight, struct error **err)
@@ -179,14 +175,13 @@ int adoption_try_pod(struct adoption *adoption, const struct sight *sight, struc
         return r;
     /* A pod's owner reference needs a UID, and the NeoSet has none yet. The StatefulSet's stands in. */
     json_set_str(json_get(neoset, "metadata"), "uid", kube_object_uid(sight->set));
-    struct intern *pool = intern_make();
-    const struct preview preview = {adoption, sight, cached_set_make(pool, neoset)};
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *set = cached_set_make(pool, neoset);
+    const struct preview preview = {adoption, sight, set};
     r = adoption_try_orphans(adoption, sight, NULL, err);
     if (r == 0)
         r = check_pods(&preview, err);
     if (r == 0)
         check_manifest(&preview);
-    cached_set_free(preview.set);
-    intern_free(pool);
     return r;
 }

@@ -13,20 +13,16 @@
 static const cJSON *find_closed_gate(const struct adoption *adoption, const struct sight *sight,
                                      const cJSON *set, cJSON **ret_patch)
 {
-    struct intern *pool = intern_make();
-    const cJSON *found = NULL;
+    CLEANUP_INTERN struct intern *pool = intern_make();
     JSON_EACH (pod, sight->pods) {
-        struct cached_pod *cached = pod_is_live_member(set, pod) ? cached_pod_make(pool, pod) : NULL;
+        CLEANUP_CACHED_POD struct cached_pod *cached =
+            pod_is_live_member(set, pod) ? cached_pod_make(pool, pod) : NULL;
         if (cached && cached->has_gate && cached->gate != IS_TRUE) {
             *ret_patch = body_open_gate(cached, NULL, NULL, adoption_server_us(adoption));
-            found = pod;
+            return pod;
         }
-        cached_pod_free(cached);
-        if (found)
-            break;
     }
-    intern_free(pool);
-    return found;
+    return NULL;
 }
 
 int cleanup_try_gate(struct adoption *adoption, const struct sight *sight, struct error **err)
@@ -61,8 +57,7 @@ int cleanup_open_gate(struct adoption *adoption, const struct sight *sight, bool
                                                  xasprintf("%s: set readiness gate True", name));
     request->subresource = xstrdup("status");
     request->body = patch;
-    bool again = false;
-    int r = adoption_send(adoption, request, &again, err);
+    int r = adoption_send_last(adoption, request, err);
     return r < 0 ? error_wrap(err, r, GATE_REMEDY, name) : 0;
 }
 
@@ -85,11 +80,10 @@ int cleanup_delete_helper_pod(struct adoption *adoption, bool *ret_any, struct e
             if (kube_object_is_deleting(pod) || kube_object_controller(pod) || !str_starts_with(name, prefix))
                 continue;
             *ret_any = true;
-            bool again = false;
-            return adoption_send(adoption,
-                                 adoption_step(adoption, STEP_DELETE, KUBE_POD, name, pod, "drop-helper",
-                                               xasprintf("helper pod %s of the NeoSet deleted", name)),
-                                 &again, err);
+            return adoption_send_last(adoption,
+                                      adoption_step(adoption, STEP_DELETE, KUBE_POD, name, pod, "drop-helper",
+                                                    xasprintf("helper pod %s of the NeoSet deleted", name)),
+                                      err);
         }
     }
     return 0;

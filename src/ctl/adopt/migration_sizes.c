@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/adopt/migration_sizes.h"
 
+#include "kube/manifest.h"
 #include "kube/object.h"
 #include "kube/spec_lists.h"
 #include "volume/converge/recreate.h"
@@ -11,11 +12,6 @@
 static void set_size(cJSON *template, const char *size)
 {
     json_set_str(json_get(template, "spec", "resources", "requests"), "storage", size);
-}
-
-static void annotate(cJSON *set, const char *key, const char *value)
-{
-    json_set_str(json_ensure_object(json_get(set, "metadata"), "annotations"), key, value);
 }
 
 /* The NeoSet should have the sizes of the user's manifest. The admission policy lists each size that was
@@ -54,7 +50,7 @@ int migration_sizes_convert(cJSON *manifest, struct error **err)
     int r = sizes_move_to_templates(manifest, err);
     CLEANUP_FREE char *after = recreate_sizes_text(manifest);
     if (!str_equal(before, after))
-        annotate(manifest, MIGRATION_CONVERTED_SIZES, before);
+        kube_set_annotation(manifest, MIGRATION_CONVERTED_SIZES, before);
     return r;
 }
 
@@ -84,6 +80,6 @@ void migration_sizes_return(const cJSON *neoset, cJSON *statefulset)
             continue;
         CLEANUP_FREE char *list =
             earlier_sizes_add(kube_object_annotation(statefulset, SIZES_ANNOTATION), name, size->valuestring);
-        annotate(statefulset, SIZES_ANNOTATION, list);
+        kube_set_annotation(statefulset, SIZES_ANNOTATION, list);
     }
 }

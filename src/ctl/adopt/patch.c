@@ -150,40 +150,33 @@ int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error *
                              "the patch changes spec.%s, but an adoption keeps the same pods and PVCs, and "
                              "what a StatefulSet cannot change: remove that field from the patch",
                              *field);
-    struct intern *pool = intern_make();
-    struct cached_set *set = cached_set_make(pool, patched);
-    int r = cached_set_invalid(set)
-                ? error_set(err, ERROR_REFUSED, "the patched NeoSet is invalid: %s", cached_set_invalid(set))
-                : 0;
-    cached_set_free(set);
-    intern_free(pool);
-    return r;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *set = cached_set_make(pool, patched);
+    const char *problem = cached_set_invalid(set);
+    return problem ? error_set(err, ERROR_REFUSED, "the patched NeoSet is invalid: %s", problem) : 0;
 }
 
 /* --- the plan ------------------------------------------------------------------------------------------- */
 
-static void describe_rollout(const struct cached_set *from, const struct cached_set *to, struct buf *text)
+static char *describe_rollout(const cJSON *neoset, const cJSON *patched)
 {
-    if (str_equal(from->template_digest, to->template_digest)) {
-        buf_add_text(text, "; starts no rollout");
-        return;
-    }
-    if (to->spec.strategy == NEOSET_ON_DELETE) {
-        buf_add_text(text, "; a pod gets the new template when you delete it");
-        return;
-    }
-    struct template_diff diff;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *from = cached_set_make(pool, neoset);
+    CLEANUP_CACHED_SET struct cached_set *to = cached_set_make(pool, patched);
+    if (str_equal(from->template_digest, to->template_digest))
+        return xstrdup("starts no rollout");
+    if (to->spec.strategy == NEOSET_ON_DELETE)
+        return xstrdup("a pod gets the new template when you delete it");
+    CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(from->template_text, to->template_text, &diff);
-    struct pod_change change = pod_change_classify(&(struct change_input){.strategy = to->spec.strategy,
-                                                                          .options = to->spec.in_place,
-                                                                          .diff = &diff,
-                                                                          .lacks_gate = !to->spec.no_gate});
+    CLEANUP_POD_CHANGE struct pod_change change =
+        pod_change_classify(&(struct change_input){.strategy = to->spec.strategy,
+                                                   .options = to->spec.in_place,
+                                                   .diff = &diff,
+                                                   .lacks_gate = !to->spec.no_gate});
     if (change.method == CHANGE_RECREATE)
-        buf_addf(text, "; starts a rollout that recreates the pods: %s", change.reasons[0]);
-    else
-        buf_add_text(text, "; starts a rollout in place");
-    pod_change_done(&change);
-    template_diff_done(&diff);
+        return xasprintf("starts a rollout that recreates the pods: %s", change.reasons[0]);
+    return xstrdup("starts a rollout in place");
 }
 
 char *patch_describe(const cJSON *neoset, const cJSON *patched)
@@ -195,11 +188,7 @@ char *patch_describe(const cJSON *neoset, const cJSON *patched)
     JSON_EACH (part, changes)
         JSON_EACH (field, part)
             buf_addf(&text, "%s%s.%s", text.length > 0 ? ", " : "changes ", part->string, field->string);
-    struct intern *pool = intern_make();
-    struct cached_set *from = cached_set_make(pool, neoset), *to = cached_set_make(pool, patched);
-    describe_rollout(from, to, &text);
-    cached_set_free(from);
-    cached_set_free(to);
-    intern_free(pool);
+    CLEANUP_FREE char *rollout = describe_rollout(neoset, patched);
+    buf_addf(&text, "; %s", rollout);
     return buf_take(&text);
 }

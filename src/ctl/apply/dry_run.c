@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/json_make.h"
 #include "ctl/apply/internal.h"
 #include "ctl/shared/crd.h"
 #include "ctl/shared/errors.h"
@@ -62,10 +63,8 @@ static void give_up(struct trial *trial, const struct kube_answer *answer)
 
 static bool has_cause(const struct kube_answer *answer, const char *reason, const char *field)
 {
-    EACH (cause, answer->causes, answer->cause_count)
-        if (str_equal(cause->reason, reason) && (!field || str_equal(cause->field, field)))
-            return true;
-    return false;
+    return ANY(cause, answer->causes, answer->cause_count,
+               str_equal(cause->reason, reason) && (!field || str_equal(cause->field, field)));
 }
 
 /* Recognizes both forms of the error for changed volumeClaimTemplates (src/volume/README.md, Converge 2). The
@@ -145,9 +144,7 @@ static bool has_moved(const struct trial *trial, const struct kube_answer *answe
 {
     if (answer->outcome != KUBE_OK || trial->looks >= LOOKS_MAX)
         return false;
-    const char *now = kube_object_version(answer->body);
-    const char *then = trial->live ? kube_object_version(trial->live) : NULL;
-    return strcmp(now ? now : "", then ? then : "") != 0;
+    return !str_equal(kube_object_version(answer->body), kube_object_version(trial->live));
 }
 
 /* A copy of the object without the times in managedFields. Applying an empty map or a default again can
@@ -260,10 +257,8 @@ static bool is_bulky(const cJSON *member)
 /* The metadata without its large fields, because a copy is kept for each of up to 10,000 objects. */
 static cJSON *brief_copy(const cJSON *live)
 {
-    cJSON *copy = json_new_object();
     const cJSON *metadata = json_get(live, "metadata");
-    if (metadata)
-        json_add_item(copy, "metadata", json_copy(metadata));
+    cJSON *copy = json_make("{metadata: %p}", metadata ? json_copy(metadata) : NULL);
     json_prune(copy, is_bulky);
     return copy;
 }
@@ -317,8 +312,7 @@ static void begin(struct trials *trials, struct apply_item *item)
         return;
     }
     struct trial *trial = xcalloc(1, sizeof *trial);
-    trial->trials = trials;
-    trial->item = item;
+    *trial = (struct trial){.trials = trials, .item = item};
     trials->under_way++;
     if (item->is_looked_at) {
         item->is_looked_at = false;

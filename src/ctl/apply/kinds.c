@@ -47,14 +47,6 @@ static bool defines(const cJSON *definition, const char *version, const char *ki
                     str_equal(json_str(served, "name"), version + length + 1));
 }
 
-static bool is_defined_here(const struct apply *apply, const char *version, const char *kind)
-{
-    EACH (item, apply->items, apply->count)
-        if (!item->is_written && defines(item->manifest->object, version, kind))
-            return true;
-    return false;
-}
-
 /* --- an item -------------------------------------------------------------------------------------------- */
 
 /* Writes the namespace into the object, so that the request body agrees with its path. */
@@ -91,7 +83,10 @@ static int find_kind(struct apply *apply, struct apply_item *item, struct error 
     if (r == -ERROR_TOO_LARGE)
         return error_set(err, ERROR_INVALID, "more than %d kinds: apply them in several runs",
                          KUBE_OTHERS_MAX);
-    if (r < 0 && is_defined_here(apply, version, kind)) {
+    bool is_defined_here =
+        r < 0 && ANY(other, apply->items, apply->count,
+                     !other->is_written && defines(other->manifest->object, version, kind));
+    if (is_defined_here) {
         item->is_untried = true;
         return 0;
     }

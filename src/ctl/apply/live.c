@@ -24,9 +24,7 @@ struct group {
 
 static int by_place(const struct apply_item *one, const struct apply_item *other)
 {
-    if (one->resource != other->resource)
-        return one->resource < other->resource ? -1 : 1;
-    return strcmp(one->namespace ? one->namespace : "", other->namespace ? other->namespace : "");
+    return COMPARE(one->resource, other->resource) ?: strcmp(one->namespace ?: "", other->namespace ?: "");
 }
 
 static int by_place_and_name(const void *one, const void *other)
@@ -54,10 +52,9 @@ static struct apply_item *find(const struct group *group, const char *name)
 /* The items of a list have no kind or apiVersion. */
 static void name_kind(cJSON *object, enum kube_resource resource)
 {
-    const struct kube_resource_info *info = kube_resource_info(resource);
-    CLEANUP_FREE char *version = xasprintf("%s%s%s", info->group, *info->group ? "/" : "", info->version);
+    CLEANUP_FREE char *version = kube_resource_api_version(resource);
     if (!json_get(object, "kind"))
-        json_add_str(object, "kind", info->kind);
+        json_add_str(object, "kind", kube_resource_info(resource)->kind);
     if (!json_get(object, "apiVersion"))
         json_add_str(object, "apiVersion", version);
 }

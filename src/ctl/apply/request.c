@@ -5,6 +5,7 @@
  * a rerun finishes those: each operation names that command. */
 #include "ctl/apply/internal.h"
 
+#include "base/json_make.h"
 #include "journal/history.h"
 #include "volume/converge/goal.h"
 
@@ -90,10 +91,7 @@ static bool replaces(const struct apply *apply, const struct ctl_unfinished *one
 /* An item whose kind is known. There always is one, because an unknown kind has its CRD among the items. */
 static const struct apply_item *some_item(const struct apply *apply)
 {
-    size_t i = 0;
-    while (i + 1 < apply->count && !apply->items[i].is_known)
-        i++;
-    return &apply->items[i];
+    return FIND(item, apply->items, apply->count, item->is_known) ?: &apply->items[apply->count - 1];
 }
 
 int apply_end_earlier(struct apply *apply, struct error **err)
@@ -129,8 +127,7 @@ static void begin_apply(struct apply *apply, const struct apply_item *item, cons
     request->operation_resource = item->resource;
     request->operation_namespace = xstrdup_or_null(item->namespace);
     request->operation_name = xstrdup(item->name);
-    request->operation_detail = json_new_object();
-    json_add_str(request->operation_detail, HISTORY_COMMAND, command);
+    request->operation_detail = json_make("{%s: %s}", HISTORY_COMMAND, command);
     ctl_session_begin(&apply->session, request);
 }
 

@@ -40,16 +40,6 @@ static int find_kept(struct apply *apply, const char *namespace, const cJSON **r
     return 0;
 }
 
-/* Whether an unfinished resize has left a manifest backup. Creating the StatefulSet from the user's manifest
- * alone would lose what only the live object had, such as its replicas or a restart annotation. */
-static int is_half_made(struct apply *apply, const struct apply_item *item, bool *ret, struct error **err)
-{
-    const cJSON *revisions = NULL;
-    int r = find_kept(apply, item->namespace, &revisions, err);
-    *ret = r == 0 && backup_find_for_resize(revisions, item->namespace, item->name, NULL);
-    return r;
-}
-
 /* A resize prints its progress on stderr, because stdout holds the table. */
 static int check(struct apply *apply, struct apply_item *item)
 {
@@ -69,14 +59,16 @@ static int check(struct apply *apply, struct apply_item *item)
 int apply_check_growth(struct apply *apply, struct error **err)
 {
     EACH_MUTABLE (item, apply->items, apply->count) {
-        bool is_half = false;
-        int r = 0;
-        if (item->is_known && item->resource == KUBE_STATEFULSET && item->result != APPLY_WAITING)
-            r = is_half_made(apply, item, &is_half, err);
+        const cJSON *backups = NULL;
+        bool may_resize =
+            item->is_known && item->resource == KUBE_STATEFULSET && item->result != APPLY_WAITING;
+        int r = may_resize ? find_kept(apply, item->namespace, &backups, err) : 0;
         if (r < 0)
             return r;
-        /* An unfinished resize passed its checks when it started, and must be resumed in any case. */
-        if (is_half)
+        /* An unfinished resize passed its checks when it started, and must be resumed in any case. Creating
+         * the StatefulSet from the user's manifest alone would lose what only the live object had, such as
+         * its replicas or a restart annotation. */
+        if (backups && backup_find_for_resize(backups, item->namespace, item->name, NULL))
             item->result = APPLY_GROWS;
         else if (item->result == APPLY_GROWS)
             r = check(apply, item);

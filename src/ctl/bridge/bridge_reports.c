@@ -117,7 +117,7 @@ static int refuse_namesake(const struct audit *audit, const cJSON *cluster,
 static void add_own_journals(struct audit *audit)
 {
     for (int number = 1; number <= JOURNALS_MAX; number++) {
-        CLEANUP_FREE char *path = ctl_journal_path(number);
+        CLEANUP_FREE char *path = state_path_neosetctl(number);
         if (!path || audit_add_own_journal(audit, path, NULL) < 0)
             return;
     }

@@ -82,21 +82,13 @@ static int finish_and_list(const struct ctl_continue *run, const struct continue
 {
     struct half_resizes resizes = {0};
     struct continue_counts counts = {0};
+    const struct half_resizes_end how = {run, given->name, given->recreates, given->limit_us};
     int r = half_resizes_find(run->server, given->name, &resizes, err);
     size_t found = resizes.count;
     if (r == 0 && !given->only_lists)
         found += (size_t)continue_end_edits(run, given->name, given->limit_us);
     if (r == 0 && !given->only_lists)
-        r = half_resizes_end(&resizes,
-                             &(struct half_resizes_end){.server = run->server,
-                                                        .out = run->out,
-                                                        .look = run->look,
-                                                        .name = given->name,
-                                                        .recreates = given->recreates,
-                                                        .limit_us = given->limit_us,
-                                                        .say = run->say,
-                                                        .context = run->context},
-                             err);
+        r = half_resizes_end(&resizes, &how, err);
     if (r == 0)
         r = continue_list(run, given->name, &resizes, &counts, err);
     half_resizes_done(&resizes);

@@ -3,6 +3,7 @@
 
 #include "base/json_index.h"
 #include "base/sha256.h"
+#include "kube/manifest.h"
 #include "neoset/model/rules/turn.h"
 
 static bool is_neoset(const cJSON *object)
@@ -19,11 +20,6 @@ static bool is_set(const cJSON *object)
     return kube_object_name(object) && (is_statefulset || is_neoset(object));
 }
 
-static const char *namespace_of(const cJSON *set)
-{
-    return kube_object_namespace(set) ? kube_object_namespace(set) : "";
-}
-
 /* Returns how many there are. */
 static size_t index_sets(const struct manifests *manifests, struct json_index *ret)
 {
@@ -33,7 +29,7 @@ static size_t index_sets(const struct manifests *manifests, struct json_index *r
         if (!is_set(object))
             continue;
         json_index_add(ret, object, "%s", kube_object_name(object));
-        json_index_add(ret, object, "%s/%s", kube_object_name(object), namespace_of(object));
+        json_index_add(ret, object, "%s/%s", kube_object_name(object), kube_object_namespace(object) ?: "");
         count++;
     }
     return count;
@@ -42,9 +38,10 @@ static size_t index_sets(const struct manifests *manifests, struct json_index *r
 /* A chart may give the namespace in some objects only, so a missing one matches any. */
 static cJSON *find_member(const struct json_index *sets, const cJSON *beside, const char *name)
 {
-    struct json_nodes found = json_index_find(sets, "%s/%s", name, namespace_of(beside));
+    const char *namespace = kube_object_namespace(beside);
+    struct json_nodes found = json_index_find(sets, "%s/%s", name, namespace ?: "");
     if (found.count == 0)
-        found = json_index_find(sets, "%s%s", name, *namespace_of(beside) ? "/" : "");
+        found = json_index_find(sets, "%s%s", name, namespace ? "/" : "");
     return found.count > 0 ? found.items[0] : NULL;
 }
 
@@ -159,14 +156,12 @@ void convert_name_releases(struct manifests *manifests, bool *is_changed)
         CLEANUP_JSON cJSON *group = is_set(set) ? group_of(set) : NULL;
         /* The group is named if this convert has converted any member. The others may be NeoSets already,
          * from an earlier convert. */
-        bool has_converted = false;
-        JSON_EACH (name, group)
-            has_converted |= json_index_find(&converted, "%s", name->valuestring).count > 0;
+        bool has_converted =
+            JSON_ANY(name, group, json_index_find(&converted, "%s", name->valuestring).count > 0);
         CLEANUP_FREE char *release = has_converted ? name_release(&sets, set, group) : NULL;
         if (!release)
             continue;
-        json_set_str(json_ensure_object(json_get(set, "metadata"), "annotations"), NEOSET_RELEASE_ANNOTATION,
-                     release);
+        kube_set_annotation(set, NEOSET_RELEASE_ANNOTATION, release);
         is_changed[i] = true;
     }
 }

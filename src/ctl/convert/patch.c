@@ -15,10 +15,8 @@ enum { PATCH_BYTES_MAX = 1 << 20 };
 
 static bool has_only_labels_and_annotations(const cJSON *metadata)
 {
-    JSON_EACH (member, metadata)
-        if (!str_equal(member->string, "labels") && !str_equal(member->string, "annotations"))
-            return false;
-    return cJSON_IsObject(metadata);
+    return cJSON_IsObject(metadata) &&
+           !JSON_ANY(member, metadata, !IS_ONE_OF(member->string, "labels", "annotations"));
 }
 
 static int check(const cJSON *patch, const char *name, struct error **err)

@@ -42,10 +42,8 @@ static cJSON *deployed_fields(const cJSON *live)
  * it too. */
 static bool is_deployed_client_side(const cJSON *live)
 {
-    JSON_EACH (entry, json_get(live, "metadata", "managedFields"))
-        if (is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"))
-            return false;
-    return true;
+    return !JSON_ANY(entry, json_get(live, "metadata", "managedFields"),
+                     is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"));
 }
 
 /* The API server defaults these objects, and a client-side tool becomes their manager although its manifest

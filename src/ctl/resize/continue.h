@@ -5,6 +5,7 @@
 #pragma once
 
 #include "cli/sheet.h"
+#include "ctl/continue/continue.h"
 #include "ctl/shared/request.h"
 #include "ctl/shared/server.h"
 #include "volume/converge/goal.h"
@@ -44,16 +45,12 @@ int half_resizes_find(struct ctl_server *server, const char *name, struct half_r
 void half_resizes_done(struct half_resizes *resizes);
 
 struct half_resizes_end {
-    struct ctl_server *server;
-    struct out *out;
-    const struct sheet_look *look;
+    const struct ctl_continue *run;
     const char *name;      /* the StatefulSet that the user has named, or NULL */
     const char *recreates; /* the StatefulSet of --recreate, or NULL */
     int64_t limit_us;      /* timeout of each resize */
-    void (*say)(void *context, const char *sentence);
-    void *context;
 };
 /* Finishes the resizes one at a time, and leaves in `resizes` only those that are held back or were not
- * started. Returns the last error, and reports earlier ones through `say`. After -ERROR_TIMED_OUT, which
+ * started. Returns the last error, and reports earlier ones through run->say. After -ERROR_TIMED_OUT, which
  * includes an interrupt, no further resize is started. */
 int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end *how, struct error **err);

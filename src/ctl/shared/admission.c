@@ -186,26 +186,24 @@ static void repeat_prefetch(struct repetition *repetition, const struct cached_s
 /* What the controller creates without a dry run: a lost pod, its PVCs, an owed hook and a prefetch pod. */
 static void repeat_creates(struct repetition *repetition, const cJSON *object, const cJSON *pods)
 {
-    struct intern *pool = intern_make();
-    struct cached_set *set = cached_set_make(pool, object);
-    if (set && !set->problem) {
-        const char *revision = json_str(object, "status", "updateRevision");
-        CLEANUP_JSON cJSON *pod =
-            body_pod(set, set->template_text, revision ? revision : set->name, set->spec.start, NULL);
-        add_verdict(repetition, ctl_try_pod(&repetition->session, pod));
-        EACH (claim_template, set->claim_templates, set->claim_template_count) {
-            CLEANUP_JSON cJSON *claim = body_claim(set, claim_template, set->spec.start);
-            add_verdict(repetition, try_create(&repetition->session, KUBE_CLAIM, claim));
-        }
-        for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
-            if (set->hooks[kind].template_text)
-                add_verdict(repetition, ctl_try_hook(&repetition->session, set, kind));
-        const char *node = json_str(cJSON_GetArrayItem(pods, 0), "spec", "nodeName");
-        if (node && !repetition->sentences->child)
-            repeat_prefetch(repetition, set, node);
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *set = cached_set_make(pool, object);
+    if (!set || set->problem)
+        return;
+    const char *revision = json_str(object, "status", "updateRevision");
+    CLEANUP_JSON cJSON *pod =
+        body_pod(set, set->template_text, revision ? revision : set->name, set->spec.start, NULL);
+    add_verdict(repetition, ctl_try_pod(&repetition->session, pod));
+    EACH (claim_template, set->claim_templates, set->claim_template_count) {
+        CLEANUP_JSON cJSON *claim = body_claim(set, claim_template, set->spec.start);
+        add_verdict(repetition, try_create(&repetition->session, KUBE_CLAIM, claim));
     }
-    cached_set_free(set);
-    intern_free(pool);
+    for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
+        if (set->hooks[kind].template_text)
+            add_verdict(repetition, ctl_try_hook(&repetition->session, set, kind));
+    const char *node = json_str(cJSON_GetArrayItem(pods, 0), "spec", "nodeName");
+    if (node && !repetition->sentences->child)
+        repeat_prefetch(repetition, set, node);
 }
 
 cJSON *ctl_repeat_denials(struct ctl_server *server, const cJSON *object, const cJSON *pods)

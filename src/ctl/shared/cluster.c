@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/shared/cluster.h"
 
+#include "audit/load/record.h"
 #include "base/json_make.h"
 #include "ctl/shared/errors.h"
 #include "env/url.h"
@@ -60,9 +61,7 @@ cJSON *ctl_cluster_of_detail(const char *detail)
 
 static void add_uid(struct ctl_evidence *evidence, const struct journal_entry *about, const char *uid)
 {
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (about->detail)
-        (void)json_parse(about->detail, strlen(about->detail), &detail, NULL);
+    CLEANUP_JSON cJSON *detail = record_detail(about);
     const char *discovered = json_str(detail, "resource");
     enum kube_resource resource;
     if (!uid || (discovered ? kube_resource_of_text(discovered, about->object, &resource)
@@ -70,8 +69,7 @@ static void add_uid(struct ctl_evidence *evidence, const struct journal_entry *a
         return;
     const char *namespace = about->namespace && *about->namespace ? about->namespace : NULL;
     CLEANUP_FREE char *path = kube_path(resource, namespace, about->name, NULL);
-    const char *earlier = json_str(evidence->uids, path);
-    CLEANUP_FREE char *all = xasprintf("%s %s", earlier ? earlier : "", uid);
+    CLEANUP_FREE char *all = xasprintf("%s %s", json_str(evidence->uids, path) ?: "", uid);
     json_set_str(evidence->uids, path, all);
 }
 
@@ -80,8 +78,7 @@ static bool take_begin(void *context, const struct journal_entry *begin)
     struct ctl_evidence *evidence = context;
     evidence->last_run = begin->run;
     evidence->cluster = ctl_cluster_of_detail(begin->detail);
-    if (begin->detail)
-        (void)json_parse(begin->detail, strlen(begin->detail), &evidence->detail, NULL);
+    evidence->detail = record_detail(begin);
     /* The `begin` of a resize or a replacement has its object's UID somewhere in its detail, and there may be
      * no step with that UID yet. UIDs are matched as substrings, so the whole detail can stand for it. */
     if (IS_ONE_OF(begin->action, "resize", "replace"))

@@ -50,8 +50,7 @@ static const char *remedy(const cJSON *value, const char *wanted)
 
 static const cJSON *property(const cJSON *schema, const char *name)
 {
-    const cJSON *named = json_get(schema, "properties", name);
-    return named ? named : json_get(schema, "additionalProperties");
+    return json_get(schema, "properties", name) ?: json_get(schema, "additionalProperties");
 }
 
 /* The schema of a member, given that of its parent. key is NULL for an item of a list. */

@@ -12,10 +12,8 @@ static bool is_image_of_container(const cJSON *template, const char *image)
 
 static bool has_foreign_gate(const cJSON *template)
 {
-    JSON_EACH (gate, json_get(template, "spec", "readinessGates"))
-        if (!str_equal(json_str(gate, "conditionType"), NEOSET_GATE))
-            return true;
-    return false;
+    return JSON_ANY(gate, json_get(template, "spec", "readinessGates"),
+                    !str_equal(json_str(gate, "conditionType"), NEOSET_GATE));
 }
 
 /* Asks the planner's rules what a new tag of the image would do to a pod that has the readiness gate. The tag
@@ -32,17 +30,14 @@ static bool new_tag_recreates(const struct neoset_spec *spec, const cJSON *templ
                      : str_equal(json_str(container, "image"), image))
                 json_set_str(container, "image", next_image);
     CLEANUP_FREE char *from = json_print(template), *to = json_print(next);
-    struct template_diff diff;
+    CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(from, to, &diff);
-    struct pod_change change = pod_change_classify(&(struct change_input){
+    CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(&(struct change_input){
         .strategy = spec->strategy,
         .options = spec->in_place,
         .diff = &diff,
         .relies_on_foreign_gate = spec->readiness != NEOSET_CONTAINERS && has_foreign_gate(template)});
-    bool recreates = change.method == CHANGE_RECREATE;
-    pod_change_done(&change);
-    template_diff_done(&diff);
-    return recreates;
+    return change.method == CHANGE_RECREATE;
 }
 
 /* An init container that writes configuration is never listed: the new version would find the old files. */

@@ -13,15 +13,10 @@
 
 #define CREATION_POLL_US (50 * US_PER_MS)
 
-char *ctl_journal_path(int number)
-{
-    return state_path_neosetctl(number);
-}
-
 /* An inaccessible journal counts as existing, so that opening it reports why it cannot be used. */
 static bool exists(int number)
 {
-    CLEANUP_FREE char *path = ctl_journal_path(number);
+    CLEANUP_FREE char *path = state_path_neosetctl(number);
     return path && (access(path, F_OK) == 0 || errno != ENOENT);
 }
 
@@ -37,7 +32,7 @@ bool ctl_journals_exist(void)
  * cause. This adds what the journal cannot know: that it can be moved or replaced, and what that loses. */
 int ctl_journal_unusable(const struct error *why, struct error **err)
 {
-    CLEANUP_FREE char *path = ctl_journal_path(1);
+    CLEANUP_FREE char *path = state_path_neosetctl(1);
     const char *rest =
         why->code == ERROR_LOCKED ? ""
         : !path || access(path, F_OK) != 0
@@ -90,7 +85,7 @@ static int open_reader(struct ctl_server *server, const char *path, struct journ
 static int read_journal(struct ctl_server *server, struct ctl_journals *journals, int number,
                         struct error **err)
 {
-    CLEANUP_FREE char *path = ctl_journal_path(number);
+    CLEANUP_FREE char *path = state_path_neosetctl(number);
     CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
     CLEANUP_ERROR struct error *own = NULL;
     size_t first = journals->count;

@@ -8,11 +8,12 @@
 
 #include "ctl/shared/cluster.h"
 #include "ctl/shared/request.h"
+#include "ctl/shared/state_path.h"
 
 enum { JOURNALS_MAX = 100 };
 
 struct ctl_unfinished {
-    int journal; /* for ctl_journal_path() */
+    int journal; /* for state_path_neosetctl() */
     struct journal_operation_record *record;
     struct ctl_evidence evidence;
     struct ctl_request request;
@@ -29,8 +30,6 @@ struct ctl_journals {
     bool is_locked[JOURNALS_MAX + 1]; /* by number; the caller sets it */
 };
 
-/* Numbers start at 1. NULL if the user has no home directory. The caller frees the path. */
-char *ctl_journal_path(int number);
 /* Whether the user has any journal. If so, an earlier write may be in doubt. */
 bool ctl_journals_exist(void);
 /* Builds the error for a user's journal that cannot be opened or read because of `why`. No command can write

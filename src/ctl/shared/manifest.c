@@ -155,7 +155,7 @@ static int add(struct reading *reading, struct manifest manifest, int depth)
             r = keep(reading, &manifest);
     } else if (r == 0) {
         cJSON *items = json_get(manifest.object, "items");
-        int64_t number = 0;
+        int number = 0;
         if (!(cJSON_IsArray(items) || cJSON_IsNull(items)) || depth == LISTS_MAX)
             r = error_set(reading->err, ERROR_INVALID, "%s: %s", manifest.origin,
                           depth == LISTS_MAX ? "Lists are nested too deeply"
@@ -163,7 +163,7 @@ static int add(struct reading *reading, struct manifest manifest, int depth)
         while (r == 0 && items->child) {
             cJSON *item = cJSON_DetachItemViaPointer(items, items->child);
             inherit_kind(item, manifest.object);
-            char *origin = xasprintf("%s, item %d", manifest.origin, (int)++number);
+            char *origin = xasprintf("%s, item %d", manifest.origin, ++number);
             r = add(reading, (struct manifest){.object = item, .origin = origin}, depth + 1);
         }
     }

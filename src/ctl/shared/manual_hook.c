@@ -8,12 +8,9 @@ enum { DEADLINE_MARGIN_S = 10 };
 
 bool manual_hook_has_stopped(const cJSON *pod)
 {
-    struct intern *pool = intern_make();
-    struct cached_pod *cached = cached_pod_make(pool, pod);
-    bool has_stopped = cached && hook_pod_has_stopped(cached);
-    cached_pod_free(cached);
-    intern_free(pool);
-    return has_stopped;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_POD struct cached_pod *cached = cached_pod_make(pool, pod);
+    return cached && hook_pod_has_stopped(cached);
 }
 
 int manual_hook_check(const struct set_view *set, const cJSON *hook_pods, struct error **err)
@@ -83,20 +80,19 @@ static cJSON *make_pods(const struct cached_set *set, enum hook_kind kind, const
 
 int manual_hook_build(struct manual_hook *hook, const cJSON *object, const cJSON *pods, struct error **err)
 {
-    struct intern *pool = intern_make();
-    struct cached_set *set = cached_set_make(pool, object);
-    struct cached_pod *target = cached_pod_make(pool, kube_object_find(pods, hook->target));
-    int r = set ? check_hook(hook, set, target, err)
-                : error_set(err, ERROR_FAILED, "the API server returned no NeoSet");
-    if (r == 0 && set && target) {
-        json_delete(hook->pods);
-        hook->pods = make_pods(set, hook->kind, target);
-        hook->pod_name = kube_object_name(hook->pods->child);
-        hook->timeout_seconds = set->hooks[hook->kind].timeout_seconds;
-        hook->needs_after_update = hook->kind == HOOK_BEFORE_UPDATE && set->hooks[HOOK_AFTER_UPDATE].digest;
-    }
-    cached_pod_free(target);
-    cached_set_free(set);
-    intern_free(pool);
-    return r;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *set = cached_set_make(pool, object);
+    CLEANUP_CACHED_POD struct cached_pod *target =
+        cached_pod_make(pool, kube_object_find(pods, hook->target));
+    if (!set)
+        return error_set(err, ERROR_FAILED, "the API server returned no NeoSet");
+    int r = check_hook(hook, set, target, err);
+    if (r < 0 || !target)
+        return r;
+    json_delete(hook->pods);
+    hook->pods = make_pods(set, hook->kind, target);
+    hook->pod_name = kube_object_name(hook->pods->child);
+    hook->timeout_seconds = set->hooks[hook->kind].timeout_seconds;
+    hook->needs_after_update = hook->kind == HOOK_BEFORE_UPDATE && set->hooks[HOOK_AFTER_UPDATE].digest;
+    return 0;
 }

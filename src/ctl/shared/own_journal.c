@@ -2,6 +2,7 @@
 #include "ctl/shared/own_journal.h"
 
 #include "base/time_text.h"
+#include "ctl/shared/errors.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -29,8 +30,6 @@ int own_journal_open(struct env *env, const struct journal_options *options, own
         int result = journal_open(env, options, ret, &failure);
         if (result == -ERROR_LOCKED && env_boot_us(env) < until_us && pause(context, POLL_US))
             continue;
-        if (result < 0 && err)
-            *err = STEAL(failure);
-        return result;
+        return ctl_pass_error(result, &failure, err);
     }
 }

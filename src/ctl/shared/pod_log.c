@@ -86,22 +86,18 @@ int pod_log_tail(struct ctl_server *server, const cJSON *pod, const struct pod_l
     return read_log((struct reading){.server = server, .each = each, .context = context}, pod, part, err);
 }
 
-static struct pod_log_part hook_part(const cJSON *pod)
-{
-    return (struct pod_log_part){.container = json_str(hook_object_status(pod), "name"), .lines = HOOK_LINES};
-}
-
 int hook_log_tail(struct ctl_server *server, const cJSON *pod, pod_log_line *each, void *context,
                   struct error **err)
 {
-    const struct pod_log_part part = hook_part(pod);
+    const struct pod_log_part part = {.container = json_str(hook_object_status(pod), "name"),
+                                      .lines = HOOK_LINES};
     return pod_log_tail(server, pod, &part, each, context, err);
 }
 
 int hook_log_follow(const struct ctl_session *session, const cJSON *pod, pod_log_line *each, void *context,
                     struct error **err)
 {
-    const struct pod_log_part part = hook_part(pod);
+    const struct pod_log_part part = {.container = json_str(hook_object_status(pod), "name")};
     return read_log(
         (struct reading){.server = session->server, .session = session, .each = each, .context = context},
         pod, &part, err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Opens and closes a session, and ends it at its timeout or at Ctrl-C. */
-#include "ctl/shared/session_internal.h"
+#include "ctl/shared/session.h"
 
 #include "base/time_text.h"
 #include "kube/manifest.h"
@@ -227,12 +227,6 @@ int ctl_session_use(struct ctl_session *session, struct ctl_server *server, cons
                     struct ctl_limit limit, struct error **err)
 {
     return ctl_session_use_journal(session, CHOOSE_FOR_COMMAND, server, object, limit, err);
-}
-
-int ctl_session_use_unlocked(struct ctl_session *session, struct ctl_server *server,
-                             const struct kube_ref *object, struct ctl_limit limit, struct error **err)
-{
-    return ctl_session_use_journal(session, CHOOSE_UNLOCKED, server, object, limit, err);
 }
 
 void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome, const char *reason)

@@ -56,14 +56,16 @@ int ctl_session_open_edit(struct ctl_session *ret, struct ctl_server *server, co
  * closes it and opens a new one with this limit. The session may also be zeroed, closed or dry. */
 int ctl_session_use(struct ctl_session *session, struct ctl_server *server, const struct kube_ref *object,
                     struct ctl_limit limit, struct error **err);
-/* The same, but if a command for another object keeps the journal locked, this takes the next one. */
-int ctl_session_use_unlocked(struct ctl_session *session, struct ctl_server *server,
-                             const struct kube_ref *object, struct ctl_limit limit, struct error **err);
-/* The same in the journal with this number. */
+/* Instead of a journal's number. With the last two, if another command keeps the chosen journal locked, the
+ * session takes the next one. */
+enum { CHOOSE_FOR_COMMAND = 0, CHOOSE_FOR_EDIT = -1, CHOOSE_UNLOCKED = -2 };
+/* As ctl_session_use(), in the journal with this number. */
 int ctl_session_use_journal(struct ctl_session *session, int journal, struct ctl_server *server,
                             const struct kube_ref *object, struct ctl_limit limit, struct error **err);
 /* Opens only the journal with this number, in a session that has nothing but its server. */
 int ctl_session_open_journal(struct ctl_session *session, int number, struct error **err);
+/* The same, but number may ask it to choose one. */
+int ctl_session_choose_journal(struct ctl_session *session, int number, struct error **err);
 /* Whether an operation in the journal of the session `context` may be another cluster's. */
 bool ctl_session_is_elsewhere(void *context, const struct journal_open_operation *operation);
 /* Opens a session without a journal or gateway, which can send only dry runs and reviews. */

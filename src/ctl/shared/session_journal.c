@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Chooses one of the user's journals for a session (journals.h), and opens it. */
-#include "ctl/shared/session_internal.h"
+#include "ctl/shared/session.h"
 
 #include "base/time_text.h"
 #include "ctl/shared/errors.h"
@@ -44,7 +44,7 @@ static int open_numbered(struct ctl_session *session, int number, int64_t wait_u
 {
     struct lock_wait wait = {session, wait_us};
     session->journal_number = number;
-    CLEANUP_FREE char *path = ctl_journal_path(number);
+    CLEANUP_FREE char *path = state_path_neosetctl(number);
     if (!path)
         return error_set(err, ERROR_FAILED,
                          "cannot locate your journal: set HOME or XDG_STATE_HOME (neosetctl journals every "
@@ -107,7 +107,7 @@ int ctl_session_choose_journal(struct ctl_session *session, int number, struct e
                                : ctl_session_open_journal(session, number, err);
     if (r < 0 || session->journal_number == 1)
         return r;
-    CLEANUP_FREE char *path = ctl_journal_path(session->journal_number);
+    CLEANUP_FREE char *path = state_path_neosetctl(session->journal_number);
     warnings_printf(&session->server->warnings, "journaling in %s, because %s", path,
                     journals->is_locked[number]
                         ? "another neosetctl command is running"

@@ -9,14 +9,9 @@ const struct option_term state_path_files[] = {
     {0},
 };
 
-static const char *process_variable(const char *name)
-{
-    return getenv(name);
-}
-
 static const char *value_of(option_variable *variable, const char *name)
 {
-    const char *value = variable ? variable(name) : process_variable(name);
+    const char *value = variable ? variable(name) : getenv(name);
     return value && *value ? value : NULL;
 }
 

@@ -11,7 +11,7 @@
 char *state_path_controller(option_variable *variable, bool is_root);
 /* $XDG_STATE_HOME/neoset/FILE, else ~/.local/state/neoset/FILE. */
 char *state_path_user(option_variable *variable, const char *file);
-/* One of neosetctl's journals in that directory. Numbers start at 1. */
+/* One of neosetctl's journals in that directory. Numbers start at 1. NULL without a home directory. */
 char *state_path_neosetctl(int number);
 /* The default journals, for the man pages. */
 extern const struct option_term state_path_files[];

@@ -258,7 +258,7 @@ static void describe(const struct choice *choice, const struct cached_revision *
         if ((*revision)->template_text && str_equal((*revision)->template_digest, set->template_digest))
             ret->from_number = (*revision)->number;
     undo_advice_make(set, to->template_text, &ret->advice);
-    struct template_diff diff;
+    CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(set->template_text, to->template_text, &diff);
     CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(
         &(struct change_input){.strategy = set->spec.strategy, .options = set->spec.in_place, .diff = &diff});
@@ -268,7 +268,6 @@ static void describe(const struct choice *choice, const struct cached_revision *
     /* If the present template was rejected, no pod runs it, so leaving it recreates none. */
     ret->recreates =
         change.method == CHANGE_RECREATE && !set->refusal && set->spec.strategy != NEOSET_ON_DELETE;
-    template_diff_done(&diff);
 }
 
 int ctl_undo_choose(const cJSON *set, const cJSON *revisions, int64_t number, struct ctl_undo *ret,
@@ -338,12 +337,9 @@ char *ctl_mark_of_template(const cJSON *set, const cJSON *revisions)
 
 static bool has_template(const cJSON *set, const char *digest)
 {
-    struct intern *pool = intern_make();
-    struct cached_set *cached = cached_set_make(pool, set);
-    bool same = cached && cached->template_text && str_equal(cached->template_digest, digest);
-    cached_set_free(cached);
-    intern_free(pool);
-    return same;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *cached = cached_set_make(pool, set);
+    return cached && cached->template_text && str_equal(cached->template_digest, digest);
 }
 
 bool ctl_undo_is_done(const struct ctl_undo *undo, const cJSON *set)

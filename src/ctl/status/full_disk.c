@@ -6,6 +6,7 @@
 #include "kube/container_status.h"
 #include "kube/object.h"
 #include "kube/spec_lists.h"
+#include "kube/status.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/cache/object_read.h"
 #include "volume/decide/decide.h"
@@ -45,8 +46,7 @@ bool full_disk_keeps_exiting(const cJSON *status, int64_t now_us)
         return true;
     /* It may be between two crashes. */
     int64_t started_us = 0;
-    return time_parse_rfc3339(json_str(running, "startedAt") ?: "", &started_us, NULL) == 0 &&
-           now_us - started_us <= JUST_STARTED_US;
+    return kube_read_time(running, "startedAt", &started_us) && now_us - started_us <= JUST_STARTED_US;
 }
 
 cJSON *full_disk_claims_of(const cJSON *pod, const char *container)

@@ -13,7 +13,6 @@ struct full_disk {
     cJSON *notes; /* sentences about each container, and about a PVC that cannot be expanded */
 };
 void full_disk_done(struct full_disk *disk);
-#define CLEANUP_FULL_DISK __attribute__((cleanup(full_disk_done)))
 
 /* set is a StatefulSet or a NeoSet. Pods that are not its own are skipped. */
 struct full_disk full_disk_find(struct ctl_server *server, const cJSON *set, const cJSON *pods);

@@ -230,9 +230,10 @@ static enum holder judge_holder(const struct journal_search *search, const struc
     return has_led(search, run) ? HOLDER_LEADS : HOLDER_WAITS;
 }
 
-static void tell_holder(struct journal_search *search, const struct journal_run_record *run,
-                        enum holder holder)
+static bool tell_holder(void *context, const struct journal_run_record *run)
 {
+    struct journal_search *search = context;
+    enum holder holder = judge_holder(search, run);
     const struct set_view *set = search->set;
     const char *path = search->journal->meta->path;
     const char *host = run->identity && *run->identity ? run->identity : "-";
@@ -241,7 +242,7 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
     if (holder == HOLDER_LEADS)
         search->findings->journals.live = path;
     if (!set->away)
-        return;
+        return false;
     if (holder == HOLDER_LOST)
         findings_add(search->findings, "controller",
                      "%s runs on %s (pid %" PRId64 ", since %s) and does not renew its Lease: it cannot "
@@ -259,11 +260,6 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
                      ", since %s): it holds the lock of %s. The Lease belongs to %s: %s",
                      host, run->pid, since, path,
                      lease_is_of_journal(search) ? "an earlier run" : "another controller", set->away);
-}
-
-static bool judge_run(void *context, const struct journal_run_record *run)
-{
-    tell_holder(context, run, judge_holder(context, run));
     return false;
 }
 
@@ -276,7 +272,7 @@ int ctl_find_controller(struct audit *audit, const struct set_view *set, struct 
             .audit = audit, .journal = &audit->journals[i], .set = set, .findings = findings};
         const struct journal_meta *meta = search.journal->meta;
         if (meta->lives) {
-            r = journal_read_runs(search.journal->reader, 1, judge_run, &search, err);
+            r = journal_read_runs(search.journal->reader, 1, tell_holder, &search, err);
         } else if (!findings->journals.leader_has_left) {
             findings->journals.dead = meta->path;
             findings->journals.leader_has_left = meta->is_in_place && lease_is_of_journal(&search);

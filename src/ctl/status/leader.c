@@ -6,6 +6,7 @@
 #include "control/manager/lease_view.h"
 #include "journal/verify.h"
 #include "kube/object.h"
+#include "kube/status.h"
 
 /* The namespace in deploy/controller.yaml. Used if the user may not list Leases in all namespaces. */
 static const char usual_namespace[] = "neoset-system";
@@ -18,9 +19,8 @@ enum { LEASE_LENGTHS = 2, LENGTH_DEFAULT_S = 30, LENGTH_MAX_S = 3600, NAME_MAX_B
 
 static int64_t renewed_us(const cJSON *lease)
 {
-    const char *text = json_str(lease, "spec", "renewTime");
     int64_t at_us = 0;
-    return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
+    return kube_read_time(json_get(lease, "spec"), "renewTime", &at_us) ? at_us : 0;
 }
 
 static int64_t length_us(const cJSON *lease)
@@ -123,10 +123,9 @@ static void leader_make(const cJSON *leases, const char *scope, int64_t now_us, 
 static void leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *leader)
 {
     const cJSON *ready = kube_object_condition(pod, "Ready");
-    const char *since = json_str(ready, "lastTransitionTime");
     int64_t since_us = 0;
-    if (!str_equal(json_str(ready, "status"), "False") || !since ||
-        time_parse_rfc3339(since, &since_us, NULL) < 0 || now_us - since_us < START_US)
+    if (!str_equal(json_str(ready, "status"), "False") ||
+        !kube_read_time(ready, "lastTransitionTime", &since_us) || now_us - since_us < START_US)
         return;
     char at[TIME_TEXT_SIZE];
     time_format_seconds(since_us, at);

@@ -6,6 +6,7 @@
 #include "kube/object.h"
 #include "kube/pod.h"
 #include "kube/spec_lists.h"
+#include "kube/status.h"
 
 #define JUST_STARTED_US (120 * US_PER_S)
 enum { PODS_NAMED_MAX = 8 };
@@ -71,10 +72,10 @@ static bool has_bad_revision(const cJSON *set, const cJSON *pod, int64_t index)
 static const cJSON *restarted_container(const cJSON *pod, int64_t now_us)
 {
     EACH_CONTAINER_STATUS (status, pod) {
-        const char *started = json_str(kube_container_running(status), "startedAt") ?: "";
         int64_t started_us = 0;
         if (json_int64_or(status, "restartCount", 0) > 0 &&
-            time_parse_rfc3339(started, &started_us, NULL) == 0 && now_us - started_us <= JUST_STARTED_US)
+            kube_read_time(kube_container_running(status), "startedAt", &started_us) &&
+            now_us - started_us <= JUST_STARTED_US)
             return status;
     }
     return NULL;

@@ -91,32 +91,25 @@ static const char *version_text(const struct set_view *set, const struct pod_vie
     return pod->version == POD_ON_CURRENT ? "stable" : "other";
 }
 
+static const struct {
+    const char *text;
+    char sign;
+} states[POD_STATE_COUNT] = {
+#define X(name, text, sign) [POD_##name] = {text, sign},
+    POD_STATES(X)
+#undef X
+};
+
 static const char *state_text(const struct set_view *set, enum pod_state state)
 {
-    static const char *const texts[POD_STATE_COUNT] = {
-#define X(name, text, sign) [POD_##name] = text,
-        POD_STATES(X)
-#undef X
-    };
     PRE(state < POD_STATE_COUNT);
-    return state == POD_DONE && !set->is_rolling ? "ready" : texts[state];
+    return state == POD_DONE && !set->is_rolling ? "ready" : states[state].text;
 }
 
 /* For people. Scripts read state_text(), so its words never change. */
 static const char *state_label(const struct set_view *set, enum pod_state state)
 {
     return state == POD_EXTRA ? "scaling down" : state_text(set, state);
-}
-
-static char state_sign(enum pod_state state)
-{
-    static const char signs[POD_STATE_COUNT] = {
-#define X(name, text, sign) [POD_##name] = sign,
-        POD_STATES(X)
-#undef X
-    };
-    PRE(state < POD_STATE_COUNT);
-    return signs[state];
 }
 
 static enum sheet_tone state_tone(enum pod_state state)
@@ -184,19 +177,12 @@ static char *mark_below(const struct set_view *set, int64_t index, bool is_short
     int64_t start = set->spec.start;
     if (is_fence && set->is_on_delete)
         return xstrdup(is_short ? "OnDelete" : "OnDelete: a pod is updated when you delete it");
-    if (is_fence && is_stage)
-        return xasprintf(is_short ? "currentPartition and partition %" PRId64
-                                  : "currentPartition and partition %" PRId64
-                                    ": the pods below are held back",
-                         start + set->partition);
     if (is_fence)
-        return xasprintf(is_short ? "partition %" PRId64
-                                  : "partition %" PRId64 ": the pods below are held back",
-                         start + set->partition);
+        return xasprintf("%spartition %" PRId64 "%s", is_stage ? "currentPartition and " : "",
+                         start + set->partition, is_short ? "" : ": the pods below are held back");
     if (is_stage)
-        return xasprintf(is_short ? "currentPartition %" PRId64
-                                  : "currentPartition %" PRId64 ": the pods below are queued",
-                         start + set->current_partition);
+        return xasprintf("currentPartition %" PRId64 "%s", start + set->current_partition,
+                         is_short ? "" : ": the pods below are queued");
     return NULL;
 }
 
@@ -291,7 +277,7 @@ static void add_bar_row(struct buf *text, const struct sheet_look *look, const s
         if (place > 0 && place % BAR_GROUP == 0)
             buf_add_char(text, ' ');
         buf_add_text(text, sheet_tone_on(look, state_tone(state)));
-        buf_add_char(text, state_sign(state));
+        buf_add_char(text, states[state].sign);
         buf_add_text(text, sheet_tone_off(look, state_tone(state)));
     }
     buf_add_char(text, '\n');
@@ -312,7 +298,7 @@ static void add_legend(struct buf *text, const struct sheet_look *look, const st
         if (counts[state] == 0)
             continue;
         CLEANUP_FREE char *entry =
-            xasprintf("%c %s %" PRId64, state_sign(state), state_label(set, state), counts[state]);
+            xasprintf("%c %s %" PRId64, states[state].sign, state_label(set, state), counts[state]);
         if (width > 0 && width + 3 + strlen(entry) > look->columns) {
             buf_add_char(text, '\n');
             width = 0;

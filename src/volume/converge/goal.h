@@ -23,6 +23,7 @@ void converge_goal_read(const char *text, struct converge_goal *ret);
 /* Whether the text is that of `resize expand`. */
 bool converge_goal_only_expands(const char *text);
 void converge_goal_done(struct converge_goal *goal);
+#define CLEANUP_GOAL __attribute__((cleanup(converge_goal_done)))
 /* Whether the StatefulSet's templates have at least the sizes in the text. set may be NULL. */
 bool converge_goal_is_met(const char *text, const cJSON *set);
 

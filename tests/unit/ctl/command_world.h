@@ -270,7 +270,7 @@ static inline struct options *parse_arguments(char *text)
 static inline void collect_output(struct world *world, const char *path, const struct error *err)
 {
     size_t length = 0;
-    CLEANUP_FREE char *text = whole_file(path, &length), *journal = ctl_journal_path(1);
+    CLEANUP_FREE char *text = whole_file(path, &length), *journal = state_path_neosetctl(1);
     buf_clear(&world->output);
     buf_add_text(&world->output, text);
     const cJSON *warning = NULL;
@@ -373,7 +373,7 @@ static inline void show_object(struct world *world, const char *name)
 
 static inline void show_journal(struct world *world)
 {
-    CLEANUP_FREE char *path = ctl_journal_path(1);
+    CLEANUP_FREE char *path = state_path_neosetctl(1);
     buf_addf(&world->output, "reasons: %s\n",
              journal_fixture_sql(
                  path, "SELECT group_concat(reason, '; ') FROM entry WHERE kind IN ('intent', 'end')"));
@@ -385,7 +385,7 @@ static inline void set_home(const struct world *world, const char *name)
     setenv("XDG_STATE_HOME", folder, 1);
     if (!str_equal(name, "damaged"))
         return;
-    CLEANUP_FREE char *path = ctl_journal_path(1);
+    CLEANUP_FREE char *path = state_path_neosetctl(1);
     assert_int_equal(own_journal_make_folders(path, "the test", NULL), 0);
     CLEANUP_CLOSE int fd = creat(path, 0600);
     dprintf(fd, "%4096s", "no database");

@@ -88,6 +88,5 @@ const char *other_tools_policy_that_blocks(struct other_tools *tools, const cJSO
                   : NULL;
     const struct traffic ingress = {"Ingress", "ingress", "from", members, labels, set, ports};
     const struct traffic egress = {"Egress", "egress", "to", labels, members, set, ports};
-    const char *name = blocking_policy(tools, &ingress);
-    return name ? name : blocking_policy(tools, &egress);
+    return blocking_policy(tools, &ingress) ?: blocking_policy(tools, &egress);
 }

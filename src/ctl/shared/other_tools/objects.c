@@ -110,8 +110,7 @@ static void index_role(struct json_index *index, const char *place, const cJSON 
  * so far, or "" if it has neither. */
 static void index_by_term(struct json_index *index, const char *place, const cJSON *object)
 {
-    const cJSON *selector = json_get(object, "spec", "selector");
-    selector = selector ? selector : json_get(object, "spec", "podSelector");
+    const cJSON *selector = json_get(object, "spec", "selector") ?: json_get(object, "spec", "podSelector");
     const cJSON *labels = json_get(selector, "matchLabels") ? json_get(selector, "matchLabels") : selector;
     const char *target = json_str(object, "spec", "targetRef", "name");
     CLEANUP_FREE char *term = xstrdup(target ? target : "");

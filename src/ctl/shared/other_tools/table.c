@@ -55,8 +55,7 @@ static const char *reloader_annotation(const cJSON *object)
 
 static char *check_reloader(struct other_tools *, const cJSON *set)
 {
-    const char *key = reloader_annotation(set);
-    key = key ? key : reloader_annotation(template_of(set));
+    const char *key = reloader_annotation(set) ?: reloader_annotation(template_of(set));
     return key ? xasprintf(
                      "Reloader ignores %s on NeoSet %s, so a changed ConfigMap or Secret restarts no pod",
                      key, kube_object_name(set))
@@ -393,9 +392,8 @@ void other_tools_warn(struct other_tools *tools, const cJSON *set)
         tools->cache = json_new_object();
     EACH (tool, table, ARRAY_SIZE(table)) {
         CLEANUP_FREE char *problem = tool->check(tools, set);
-        CLEANUP_FREE char *line = problem ? xasprintf("%s. %s", problem, tool->remedy) : NULL;
-        if (line)
-            warnings_print(&tools->warnings, line);
+        if (problem)
+            warnings_printf(&tools->warnings, "%s. %s", problem, tool->remedy);
     }
 }
 

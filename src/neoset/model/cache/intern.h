@@ -10,6 +10,8 @@ struct intern;
 struct intern *intern_make(void);
 /* Every string must have been released with intern_put(). */
 void intern_free(struct intern *pool);
+DEFINE_CLEANUP(cleanup_intern, struct intern, intern_free);
+#define CLEANUP_INTERN __attribute__((cleanup(cleanup_intern)))
 /* Returns the pool's copy and takes a reference; NULL for NULL. Equal strings get equal pointers. */
 const char *intern_get(struct intern *pool, const char *text);
 /* Releases one reference. Accepts NULL. */
