@@ -10,7 +10,7 @@ char *forecast_template_change(const struct forecast_input *input, const cJSON *
     const cJSON *to = json_get(input->object, "spec", "template");
     CLEANUP_FREE char *before = json_print(from), *after = json_print(to);
     struct forecast_row row = {.why = xstrdup("")};
-    struct template_diff diff;
+    CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(before, after, &diff);
     forecast_note_patch(&row, &diff);
     if (diff.resources)
@@ -22,7 +22,6 @@ char *forecast_template_change(const struct forecast_input *input, const cJSON *
         input->has_defaults && !*row.why && !diff.recreate ? template_first_difference(from, to) : NULL;
     if (spelling || (diff.recreate && !str_starts_with(diff.recreate, "metadata.")))
         forecast_note(&row, "%s changes", spelling ?: diff.recreate);
-    template_diff_done(&diff);
     return row.why;
 }
 

@@ -18,22 +18,16 @@ const char *pod_object_lost_node(const cJSON *object, int64_t now_us)
 {
     if (kube_object_condition_is_true(object, "Ready") && !kube_object_is_deleting(object))
         return NULL;
-    struct intern *pool = intern_make();
-    struct cached_pod *cached = cached_pod_make(pool, object);
-    bool is_lost = cached && node_lost_from_us(cached) <= now_us;
-    cached_pod_free(cached);
-    intern_free(pool);
-    return is_lost ? json_str(object, "spec", "nodeName") : NULL;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_POD struct cached_pod *cached = cached_pod_make(pool, object);
+    return cached && node_lost_from_us(cached) <= now_us ? json_str(object, "spec", "nodeName") : NULL;
 }
 
 char *pod_object_node_remedy(const cJSON *object)
 {
-    struct intern *pool = intern_make();
-    struct cached_pod *cached = cached_pod_make(pool, object);
-    char *remedy = node_lost_remedy(cached);
-    cached_pod_free(cached);
-    intern_free(pool);
-    return remedy;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_POD struct cached_pod *cached = cached_pod_make(pool, object);
+    return node_lost_remedy(cached);
 }
 
 /* --- roles ---------------------------------------------------------------------------------------------- */
@@ -338,27 +332,23 @@ char *set_view_evictions(const struct set_view *set)
 {
     if (!json_get(set->object, "spec", "hooks", "beforeUpdate"))
         return NULL;
-    struct intern *pool = intern_make();
-    struct cached_set *cached = cached_set_make(pool, set->object);
-    char *text = cached ? describe_evictions(set, cached) : NULL;
-    cached_set_free(cached);
-    intern_free(pool);
-    return text;
+    CLEANUP_INTERN struct intern *pool = intern_make();
+    CLEANUP_CACHED_SET struct cached_set *cached = cached_set_make(pool, set->object);
+    return cached ? describe_evictions(set, cached) : NULL;
 }
 
 char *set_view_budget_problem(const char *name, const cJSON *object, const struct pod_views *pods)
 {
     struct budget *budget = budget_make(name, object, object ? 200 : 404, NULL, 0);
-    struct intern *pool = intern_make();
+    CLEANUP_INTERN struct intern *pool = intern_make();
     char *problem = NULL;
     EACH (pod, pods->items, pods->count) {
-        struct cached_pod *cached = pod->is_missing || problem ? NULL : cached_pod_make(pool, pod->object);
+        CLEANUP_CACHED_POD struct cached_pod *cached =
+            pod->is_missing || problem ? NULL : cached_pod_make(pool, pod->object);
         CLEANUP_FREE char *why = cached ? budget_why_not_listed(budget, cached) : NULL;
         if (why)
             problem = xasprintf("an eviction of %s runs no hook: %s", pod->name, why);
-        cached_pod_free(cached);
     }
-    intern_free(pool);
     budget_free(budget);
     return problem;
 }

@@ -138,10 +138,8 @@ bool operation_rename_adoption(struct controller *controller, const struct set_g
 
 static bool has_surplus_pod(const struct set_group *group)
 {
-    EACH (pod, group->pods, group->pod_count)
-        if (!spec_has_ordinal(&group->set->spec, pod->cached->ordinal))
-            return true;
-    return false;
+    return ANY(pod, group->pods, group->pod_count,
+               !spec_has_ordinal(&group->set->spec, pod->cached->ordinal));
 }
 
 void operation_rename_repair(struct controller *controller, const struct set_group *group,

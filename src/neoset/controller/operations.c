@@ -56,8 +56,7 @@ void follow_ends(struct controller *controller, struct set_group *group,
 
 struct end_search {
     const struct set_group *group;
-    char **kinds;
-    size_t count;
+    cJSON *kinds;
 };
 
 static void take_open_operation(void *context, const struct journal_open_operation *operation)
@@ -66,15 +65,15 @@ static void take_open_operation(void *context, const struct journal_open_operati
     if (!str_equal(operation->object, "NeoSet") || !str_equal(operation->name, search->group->name) ||
         !str_equal(operation->namespace ?: "", search->group->namespace))
         return;
-    APPEND(search->kinds, search->count, xstrdup(operation->action));
+    json_append_str(search->kinds, operation->action);
 }
 
-static void done_search(struct end_search *search)
+/* An array of the kinds of the NeoSet's open operations. The caller frees it. */
+static cJSON *open_kinds(struct controller *controller, const struct set_group *group)
 {
-    for (size_t i = 0; i < search->count; i++)
-        free(search->kinds[i]);
-    free(search->kinds);
-    *search = (struct end_search){.group = search->group};
+    struct end_search search = {group, json_new_array()};
+    journal_open_operations_each(controller->journal, take_open_operation, &search);
+    return search.kinds;
 }
 
 static bool has_orphaned_helpers(const struct set_group *group)
@@ -87,10 +86,9 @@ static bool has_orphaned_helpers(const struct set_group *group)
  * Nothing reads their results any more, so they are deleted. */
 static void drop_orphaned_helpers(struct controller *controller, const struct set_group *group)
 {
-    const char *why = NULL;
     struct set_state *state = group->state;
     int64_t now_us = env_boot_us(controller->env);
-    if (!has_orphaned_helpers(group) || !controller_is_fresh(controller, &why))
+    if (!has_orphaned_helpers(group) || !controller_is_fresh(controller, NULL))
         return;
     if (now_us < state->orphans_not_before_boot_us) {
         loop_wake_at(controller->loop, group->key, state->orphans_not_before_boot_us);
@@ -125,16 +123,12 @@ void follow_set_gone(struct controller *controller, struct set_group *group)
     follow_drop_waits(controller, group);
     notice_end_problems(controller->manager, &(struct kube_ref){KUBE_NEOSET, group->namespace, group->name},
                         NULL);
-    struct end_search search = {.group = group};
-    journal_open_operations_each(controller->journal, take_open_operation, &search);
-    for (size_t i = 0; i < search.count; i++)
-        gateway_end_operation(controller->gateway, search.kinds[i], KUBE_NEOSET, group->namespace,
+    CLEANUP_JSON cJSON *kinds = open_kinds(controller, group);
+    JSON_EACH (kind, kinds)
+        gateway_end_operation(controller->gateway, kind->valuestring, KUBE_NEOSET, group->namespace,
                               group->name, "cancelled", "the NeoSet was deleted");
-    done_search(&search);
-    journal_open_operations_each(controller->journal, take_open_operation, &search);
-    bool is_over = search.count == 0 && !has_orphaned_helpers(group);
-    done_search(&search);
-    if (!is_over)
+    CLEANUP_JSON cJSON *still_open = open_kinds(controller, group);
+    if (still_open->child || has_orphaned_helpers(group))
         return;
     controller_forget_refreshes(controller, group);
     set_state_free(STEAL(group->state));

@@ -5,24 +5,12 @@
 #include "journal/history.h"
 #include "neoset/controller/tracking.h"
 
-void loss_counts_free(struct loss_count *counts)
-{
-    while (counts) {
-        struct loss_count *next = counts->next;
-        free(counts);
-        counts = next;
-    }
-}
-
 static struct loss_count *need_loss_count(struct tracked_set *tracked, int ordinal)
 {
-    for (struct loss_count *count = tracked->loss_counts; count; count = count->next)
+    EACH_MUTABLE (count, tracked->loss_counts, tracked->counted_ordinals)
         if (count->ordinal == ordinal)
             return count;
-    struct loss_count *added = xcalloc(1, sizeof(*added));
-    *added = (struct loss_count){.next = tracked->loss_counts, .ordinal = ordinal};
-    tracked->loss_counts = added;
-    return added;
+    return APPEND(tracked->loss_counts, tracked->counted_ordinals, (struct loss_count){.ordinal = ordinal});
 }
 
 static bool is_flapping(const struct loss_count *count)

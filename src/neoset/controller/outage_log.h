@@ -24,13 +24,11 @@ struct degradation {
 
 /* The losses of one ordinal since its pod last stayed Ready for OUTAGE_STEADY_US. */
 struct loss_count {
-    struct loss_count *next;
     int64_t up_us; /* when the last one ended */
     int ordinal;
     int losses;
 };
 
-void loss_counts_free(struct loss_count *counts);
 /* Call for each outage as it is journaled, and only once after it has ended. */
 void outage_log_take(const struct controller *controller, struct tracked_set *tracked, struct outage *outage);
 /* Call once the journal has every outage of the workload. */

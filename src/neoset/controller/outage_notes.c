@@ -8,7 +8,6 @@
 #include "journal/history.h"
 #include "journal/write/notes.h"
 #include "kube/kubelet_reason.h"
-#include "kube/object.h"
 #include "kube/pod.h"
 #include "neoset/controller/history.h"
 

@@ -55,10 +55,7 @@ static void restore_failover(struct controller *controller, const struct journal
     CLEANUP_FREE char *key = xasprintf("%s/%s", note->namespace, note->name);
     struct tracked_set *tracked = tracking_need(controller, key);
     const char *from = json_str(detail, HISTORY_FROM);
-    size_t length = 0;
-    int ordinal = FAILOVER_NO_POD;
-    if (from)
-        (void)neoset_split_pod_name(from, &length, &ordinal);
+    int ordinal = from ? neoset_pod_ordinal(from) : FAILOVER_NO_POD;
     struct outages *list = is_overlap ? &tracked->failovers.overlaps : &tracked->failovers.outages;
     outages_done(list);
     restore_outage(tracked, list, ordinal, note, detail);

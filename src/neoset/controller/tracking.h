@@ -15,6 +15,7 @@ struct tracked_set {
     struct outages outages;
     struct degradation degradation;
     struct loss_count *loss_counts;
+    size_t counted_ordinals; /* the length of loss_counts */
     struct failovers failovers;
     int64_t no_primary_boot_us; /* since when it lacks a primary; 0: it does not */
     bool has_warned_of_primary;

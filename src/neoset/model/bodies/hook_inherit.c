@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/hook_inherit.h"
 
-#include "base/json_make.h"
 #include "neoset/model/bodies/body.h"
 #include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"

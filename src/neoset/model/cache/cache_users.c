@@ -39,10 +39,7 @@ bool cache_claim_has_other_user(const struct neoset_cache *cache, const struct s
         return true;
     CLEANUP_FREE char *key = cache_group_key(group->namespace, name);
     const struct user_slot *slot = find_slot(cache->mounts, key);
-    for (size_t i = 0; slot && i < slot->count; i++)
-        if (!str_equal(slot->items[i].controller_uid, group->set->uid))
-            return true;
-    return false;
+    return slot && ANY(user, slot->items, slot->count, !str_equal(user->controller_uid, group->set->uid));
 }
 
 static void user_done(struct user *user)
@@ -129,9 +126,7 @@ void cache_note_mounts(struct neoset_cache *cache, const cJSON *pod, bool exists
     bool is_of_set = is_controlled_by(pod, kube_resource_id(cache->kind));
     JSON_EACH (volume, json_get(pod, "spec", "volumes")) {
         const char *claim = json_str(volume, "persistentVolumeClaim", "claimName");
-        size_t length = 0;
-        int ordinal = 0;
-        if (!claim || !neoset_split_pod_name(claim, &length, &ordinal))
+        if (!claim || neoset_pod_ordinal(claim) < 0)
             continue;
         bool is_other_user = may_run && !(is_of_set && str_ends_with(claim, kube_object_name(pod)));
         set_user(cache, KUBE_POD, pod, claim, is_other_user, mark);

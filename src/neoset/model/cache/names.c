@@ -11,6 +11,13 @@ bool neoset_split_pod_name(const char *pod_name, size_t *ret_set_length, int *re
     return kube_split_ordinal(pod_name, ret_set_length, ret_ordinal);
 }
 
+int neoset_pod_ordinal(const char *pod_name)
+{
+    size_t length = 0;
+    int ordinal = 0;
+    return neoset_split_pod_name(pod_name, &length, &ordinal) ? ordinal : -1;
+}
+
 static bool split_at(const char *pod_name, const char *infix, size_t *ret_set_length)
 {
     size_t length = strlen(pod_name), tail = strlen(infix) + NEOSET_PREFETCH_HASH_LENGTH;

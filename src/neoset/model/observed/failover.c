@@ -210,11 +210,8 @@ static int last_primary(const struct cached_set *set)
         return FAILOVER_NO_POD;
     CLEANUP_JSON cJSON *status = object_parse(set->summary);
     const cJSON *names = json_get(status, "primaryPods");
-    size_t length = 0;
-    int ordinal = 0;
-    bool is_one = cJSON_GetArraySize(names) == 1 && cJSON_IsString(names->child) &&
-                  neoset_split_pod_name(names->child->valuestring, &length, &ordinal);
-    return is_one ? ordinal : FAILOVER_NO_POD;
+    bool is_one = cJSON_GetArraySize(names) == 1 && cJSON_IsString(names->child);
+    return is_one ? neoset_pod_ordinal(names->child->valuestring) : FAILOVER_NO_POD;
 }
 
 void failovers_resync(struct failovers *failovers, const struct outages *pods, const struct set_group *group,

@@ -10,7 +10,7 @@
 
 #include "neoset/model/observed/outage.h"
 
-enum { FAILOVER_NO_POD = -1 };
+enum { FAILOVER_NO_POD = -1 }; /* as from neoset_pod_ordinal() */
 /* Without primary.count, several primaries that last this long are taken for shards. */
 #define OVERLAP_SHARDS_US (3600 * US_PER_S)
 

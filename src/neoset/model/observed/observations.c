@@ -210,9 +210,8 @@ void neoset_note_outcome(struct observations *observed, const struct step_outcom
     bool had_dry_run = outcome->step_kind == STEP_UPDATE_IN_PLACE || outcome->step_kind == STEP_RESIZE_POD;
     if (had_dry_run && outcome->kind == JOURNAL_REJECTED && !str_equal(outcome->reason, "Conflict"))
         json_delete(STEAL(observed->admissions));
-    size_t length = 0;
-    int ordinal = 0;
-    if (has_deleted_for_repair(outcome) && neoset_split_pod_name(target->name, &length, &ordinal))
+    int ordinal = has_deleted_for_repair(outcome) ? neoset_pod_ordinal(target->name) : -1;
+    if (ordinal >= 0)
         note_repair(observed, ordinal, boot_us);
 }
 

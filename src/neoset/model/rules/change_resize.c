@@ -252,14 +252,6 @@ static void check_falling_total(struct pod_change *change, const struct change_i
 
 /* --- the pod -------------------------------------------------------------------------------------------- */
 
-static bool all_containers_run(const struct cached_pod *pod)
-{
-    EACH (container, pod->containers, pod->container_count)
-        if (container->state != CONTAINER_RUNNING)
-            return false;
-    return true;
-}
-
 /* The kubelet reports each container's present values, so it will report the new ones. */
 static bool reports_resources(const struct pod_change *change, const struct cached_pod *pod)
 {
@@ -279,7 +271,7 @@ static void check_pod(struct pod_change *change, const struct change_input *inpu
     /* A resize that was sent is waited for, also while a container restarts. */
     if (input->resize.state == RESIZE_PENDING && !pod_change_sends_resize(change))
         return;
-    if (!all_containers_run(pod))
+    if (ANY(container, pod->containers, pod->container_count, container->state != CONTAINER_RUNNING))
         change_recreate_because(change, "it cannot be resized while a container is not running");
     else if (pod->observed_generation == 0)
         change_recreate_because(change, "its kubelet is too old to verify a resize");

@@ -42,10 +42,7 @@ static bool awaits_restart(const struct cached_pod *pod)
 
 static bool has_stopped(const struct cached_pod *pod)
 {
-    EACH (container, pod->containers, pod->container_count)
-        if (container->state != CONTAINER_TERMINATED)
-            return false;
-    return true;
+    return !ANY(container, pod->containers, pod->container_count, container->state != CONTAINER_TERMINATED);
 }
 
 /* We have set our gate True, and nothing else keeps the pod from being Ready. A working kubelet would say so.

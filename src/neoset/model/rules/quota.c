@@ -11,8 +11,7 @@ enum { ONE_POD = 1000000000, RESOURCES_MAX = 64 };
 static amount read_amount(const cJSON *node)
 {
     struct quantity value = {0};
-    CLEANUP_FREE char *text = NULL;
-    return node && quantity_read(node, &value, &text, NULL) == 0 ? value.nano : 0;
+    return quantity_of(node, &value) ? value.nano : 0;
 }
 
 /* side is "requests" or "limits". Init containers run one at a time, beside the sidecars before them. */

@@ -29,8 +29,7 @@ int64_t resource_read(const cJSON *node)
     if (!node || cJSON_IsNull(node))
         return RESOURCE_ABSENT;
     struct quantity value = {0};
-    CLEANUP_FREE char *text = NULL;
-    return quantity_read(node, &value, &text, NULL) < 0 ? RESOURCE_INVALID : to_milli(&value);
+    return quantity_of(node, &value) ? to_milli(&value) : RESOURCE_INVALID;
 }
 
 char *resource_text(enum resource_key key, int64_t milli)

@@ -115,8 +115,7 @@ enum { NANO_PER_MILLI = 1000000 };
 static cJSON *quantity_value(const cJSON *node, unsigned step_nano)
 {
     struct quantity value;
-    CLEANUP_FREE char *written = NULL;
-    if (quantity_read(node, &value, &written, NULL) < 0 || value.nano + step_nano < value.nano)
+    if (!quantity_of(node, &value) || value.nano + step_nano < value.nano)
         return json_copy(node);
     value.nano = (value.nano + step_nano - 1) / step_nano * step_nano;
     CLEANUP_FREE char *text = quantity_exact_text(&value);

@@ -41,7 +41,7 @@ static char *caveat_of_helm(const char *rollback)
 
 static void compare_templates(const char *present, const char *earlier, struct undo_advice *advice)
 {
-    struct template_diff diff;
+    CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(present, earlier, &diff);
     bool has_other_change = diff.spec_differs || diff.labels->child;
     JSON_EACH (annotation, diff.annotations) {
@@ -62,7 +62,6 @@ static void compare_templates(const char *present, const char *earlier, struct u
     CLEANUP_JSON cJSON *images = admission_images(diff.from, diff.from);
     CLEANUP_JSON cJSON *earlier_images = admission_images(diff.to, diff.to);
     advice->keeps_images = advice->hash && json_equal(images, earlier_images);
-    template_diff_done(&diff);
 }
 
 /* A hash does not say which object it covers, so this names all that the pods read. */
