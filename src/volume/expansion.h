@@ -43,8 +43,6 @@ enum growth {
 
 /* since_us: how long the caller has been waiting for this PVC. */
 enum growth growth_of(const cJSON *claim, int64_t since_us);
-/* The same, from the state that growth_of() gives without a wait. */
-enum growth growth_after(enum growth growth, int64_t since_us);
 const char *growth_text(enum growth growth);
 /* The state, with the driver's message unless that is NULL or about an earlier request. The caller frees it.
  */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/managed.h"
 
-#include "base/time_text.h"
 #include "control/manager/notice.h"
 
 struct drive *managed_resize_start(struct manager *manager, struct drive_options options)

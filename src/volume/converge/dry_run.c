@@ -7,7 +7,6 @@
 #include "volume/converge/internal.h"
 
 #include "control/preconditions.h"
-#include "kube/response.h"
 #include "volume/deploy/sizes.h"
 
 /* --- the StatefulSet to recreate ------------------------------------------------------------------------ */

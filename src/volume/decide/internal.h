@@ -23,7 +23,6 @@ struct volume_templates {
 void volume_templates_read(const cJSON *set, bool declared, struct volume_templates *ret,
                            struct volume_items *bad);
 void volume_templates_done(struct volume_templates *templates);
-#define CLEANUP_VOLUME_TEMPLATES __attribute__((cleanup(volume_templates_done)))
 
 /* Adds to changed the templates that were added, removed or reordered. */
 void volume_templates_compare_names(const struct volume_templates *live,
