@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/apply/internal.h"
 #include "ctl/shared/errors.h"
-#include "kube/object.h"
 #include "volume/backup.h"
 
 #include <unistd.h>

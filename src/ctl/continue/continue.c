@@ -3,7 +3,6 @@
 
 #include "base/time_text.h"
 #include "ctl/settle.h"
-#include "ctl/status/report.h"
 
 /* The options. */
 struct continue_options {

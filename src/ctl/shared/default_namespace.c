@@ -2,7 +2,6 @@
 #include "ctl/shared/default_namespace.h"
 
 #include "kube/object.h"
-#include "volume/backup.h"
 
 /* A StatefulSet and a NeoSet of one name are the same workload, before and after its migration. */
 static int get_workload(struct ctl_server *server, enum kube_resource resource, const char *namespace,

@@ -4,7 +4,6 @@
 #include "ctl/shared/session.h"
 
 #include "ctl/shared/errors.h"
-#include "kube/response.h"
 
 struct call {
     struct env *env;

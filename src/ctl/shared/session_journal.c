@@ -6,7 +6,6 @@
 #include "base/time_text.h"
 #include "ctl/shared/errors.h"
 #include "ctl/shared/own_journal.h"
-#include "journal/history.h"
 #include "version.h"
 
 #include <pwd.h>

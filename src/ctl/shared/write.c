@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/shared/write.h"
 #include "base/json_make.h"
-#include "base/time_text.h"
 #include "cli/hint.h"
 #include "ctl/shared/errors.h"
 #include "ctl/shared/managers.h"

@@ -6,7 +6,6 @@
 
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/selector.h"
-#include "neoset/model/rules/template.h"
 #include "neoset/model/rules/turn.h"
 
 #define SAFE_TO_EVICT "cluster-autoscaler.kubernetes.io/safe-to-evict"

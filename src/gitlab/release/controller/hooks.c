@@ -5,7 +5,6 @@
 #include "base/json_make.h"
 #include "gitlab/release/controller/pass.h"
 #include "gitlab/release/plan/hook.h"
-#include "gitlab/release/plan/workload.h"
 #include "journal/history.h"
 
 static size_t count_hooks(const struct object_set *chart)

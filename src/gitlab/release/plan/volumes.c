@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "gitlab/release/plan/volumes.h"
 
-#include "control/apply_step.h"
-#include "gitlab/release/names.h"
 #include "gitlab/release/plan/fields.h"
 #include "gitlab/release/plan/workload.h"
 #include "kube/manifest.h"
