@@ -88,10 +88,11 @@ static bool replaces(const struct apply *apply, const struct ctl_unfinished *one
            !converge_goal_is_met(one->record->go_to, item->manifest->object);
 }
 
-/* An item whose kind is known. There always is one, because an unknown kind has its CRD among the items. */
+/* An item whose kind is known: an unknown kind has its CRD among the items. If every object was skipped, as a
+ * Helm hook can be, it is the array's empty spare. */
 static const struct apply_item *some_item(const struct apply *apply)
 {
-    return FIND(item, apply->items, apply->count, item->is_known) ?: &apply->items[apply->count - 1];
+    return FIND(item, apply->items, apply->count, item->is_known) ?: apply->items;
 }
 
 int apply_end_earlier(struct apply *apply, struct error **err)

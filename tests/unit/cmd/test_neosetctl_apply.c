@@ -514,6 +514,23 @@ static void continue_lists_each_unfinished_apply_once(void **state)
     expect_unfinished(stage, "ConfigMap b;ConfigMap c;ConfigMap e;");
 }
 
+static void a_file_of_skipped_hooks_is_applied_after_a_kill(void **state)
+{
+    struct stage *stage = *state;
+    CLEANUP_FREE char *program = crash_program();
+    if (!program)
+        skip();
+    start_server(stage, NULL, false);
+    CLEANUP_FREE char *path = put(stage, "killed.yaml", MAP("a", "x"));
+    CLEANUP_FREE char *line = xasprintf("apply -f %s", path);
+    stage->run.environment[3] = "NEOSET_CRASH=answer:apply-new";
+    stage_run(stage, program, line);
+    assert_int_equal(stage->run.exit_code, -1);
+    stage->run.environment[3] = NULL;
+    expect_apply(stage, HOOK("b", "test"), "", 0, NULL, "a Helm hook for test");
+    expect_steps(stage, "apply-new ConfigMap/a applied\n");
+}
+
 static void a_cancel_ends_only_the_request_that_it_names(void **state)
 {
     struct stage *stage = *state;
@@ -552,6 +569,7 @@ int main(void)
         stage_test(what_is_being_deleted_is_refused_in_a_list_too),
         stage_test(a_throttled_or_dropped_request_is_retried),
         stage_test(continue_lists_each_unfinished_apply_once),
+        stage_test(a_file_of_skipped_hooks_is_applied_after_a_kill),
         stage_test(a_cancel_ends_only_the_request_that_it_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
