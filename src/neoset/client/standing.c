@@ -25,8 +25,8 @@ static const char *why_unavailable(const struct plan *plan, const struct slot *s
                                  : "has not been Ready for minReadySeconds";
 }
 
-/* The state's name in the manual (reference/neoset.md), which has fewer states than the planner. There, a
- * member stays Cleared while its pod is stopping or being recreated. */
+/* The state's name for users, who see fewer states than the planner has. For them, a member stays Cleared
+ * while its pod is stopping or being recreated. */
 static const char *member_text(const struct slot *slot)
 {
     static const char *const texts[] = {[MEMBER_IDLE] = "Waiting",        [MEMBER_WAITING] = "Waiting",

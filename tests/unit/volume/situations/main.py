@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of deploy/docs/reference/volumes.md as a test. Each cell begins with two pods that have 1Gi each."""
+"""Tries each way to resize in each situation. Each cell begins with two pods that have 1Gi each."""
 import shutil
 import sys
 import tempfile
