@@ -69,6 +69,40 @@ static const char *episode_at(const struct day *day, int64_t at_us)
     return day->episodes[i].name;
 }
 
+static bool was_short_after_crash(const struct day *day, struct period period)
+{
+    EACH (episode, day->episodes, day->episode_count)
+        EACH (level, day->truth.levels, day->truth.count)
+            if (episode->has_crash && level->started & ~level->serving &&
+                period_overlaps(level->time, episode->time) && period_overlaps(level->time, period))
+                return true;
+    return false;
+}
+
+/* A scale to 0 within a minute of a crash is its repair, so the incident ends in that episode. */
+static bool ends_in_repair(const struct day *day, struct period incident)
+{
+    EACH (episode, day->episodes, day->episode_count) {
+        if (!period_has(episode->time, incident.until_us))
+            continue;
+        const struct level *zero = FIND(level, day->truth.levels, day->truth.count,
+                                        level->desired == 0 && period_overlaps(level->time, episode->time));
+        if (!zero || !period_has(incident, zero->time.since_us))
+            return false;
+        int64_t zero_us = zero->time.since_us;
+        return was_short_after_crash(day, (struct period){zero_us - 60 * US_PER_S - EDGE_US, zero_us});
+    }
+    return false;
+}
+
+static bool has_true_edges(const struct day *day, const cJSON *row, struct period time)
+{
+    if (!check_may_be_incident(day, row, (struct period){time.since_us, time.since_us}))
+        return false;
+    return check_may_be_incident(day, row, (struct period){time.until_us, time.until_us}) ||
+           ends_in_repair(day, time);
+}
+
 static void check_incident(struct check *check, const cJSON *row)
 {
     const struct day *day = check->day;
@@ -79,8 +113,7 @@ static void check_incident(struct check *check, const cJSON *row)
     else if (!json_str(row, "ended"))
         fault = "endless";
     else if ((row_is_exact(row) || str_equal(json_str(row, "bound"), "at_least")) &&
-             !(check_may_be_incident(day, row, (struct period){time.since_us, time.since_us}) &&
-               check_may_be_incident(day, row, (struct period){time.until_us, time.until_us})))
+             !has_true_edges(day, row, time))
         fault = "overlong";
     if (fault)
         check_fail(check, "%s: the incident from %s to %s (%s), in %s", fault, day_clock(time.since_us).text,

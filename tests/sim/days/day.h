@@ -35,6 +35,7 @@ struct episode {
     const char *name;
     struct period time;
     bool may_be_incident;
+    bool has_crash; /* a container was killed, or got an image that exits */
 };
 
 struct failure {

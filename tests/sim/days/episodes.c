@@ -215,6 +215,7 @@ static void crash(struct day *day)
 {
     harm_release(day);
     cluster_kill_container(day, draw_serving_pod(day));
+    current(day)->has_crash = true;
     suffer(day, 4, 4);
 }
 
@@ -255,6 +256,7 @@ static void bad_release(struct day *day)
     deploy(day, tags[day_between(day, 0, 2)], day->release);
     struct deployment *bad = deployed(day);
     bad->quality = RELEASE_BAD;
+    current(day)->has_crash |= strstr(day->image, "crash") != NULL;
     if (is_on_delete(day))
         delete_pod(day);
     /* A NeoSet pulls the image before it stops a pod. */
@@ -283,6 +285,7 @@ static void release_that_fails_later(struct day *day)
     wait_between(day, 10, 90);
     for (int i = 0; i < replicas(day); i++)
         cluster_kill_container(day, i);
+    current(day)->has_crash = true;
     full_outage(day);
     deploy(day, "v", --day->release);
     delete_broken_pods(day);

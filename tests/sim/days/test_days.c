@@ -452,6 +452,46 @@ static void assert_detects(unsigned seed, const char *column, const char *lie)
     day_free(day);
 }
 
+static struct day *play_with_all_episodes(unsigned seed)
+{
+    struct day *day = day_draw(seed);
+    day->settings.has_rare_episodes = day->settings.has_operator_episodes = true;
+    day_play(day);
+    return day;
+}
+
+static bool is_overlong(const struct day *day, const struct reports *reports)
+{
+    CLEANUP_FREE char *faults = NULL;
+    size_t length = 0;
+    FILE *file = open_memstream(&faults, &length);
+    check_day(day, reports, file);
+    fclose(file);
+    return strstr(faults, "overlong") != NULL;
+}
+
+static void only_a_scale_to_0_soon_after_a_crash_prolongs_its_incident(void **state)
+{
+    (void)state;
+    enum { SEED_OF_A_SCALE_AFTER_45_S = 228, SEED_OF_A_LATER_SCALE = 89 };
+    struct day *day = play_with_all_episodes(SEED_OF_A_SCALE_AFTER_45_S);
+    struct reports reports = reports_read(day);
+    assert_int_equal(check_day(day, &reports, stdout), 0);
+    EACH_MUTABLE (episode, day->episodes, day->episode_count)
+        episode->has_crash = false;
+    assert_true(is_overlong(day, &reports));
+    reports_done(&reports);
+    day_free(day);
+
+    day = play_with_all_episodes(SEED_OF_A_LATER_SCALE);
+    reports = reports_read(day);
+    assert_false(is_overlong(day, &reports));
+    json_set_str(reports.incidents->child, "ended", "2026-11-30T07:11:05Z");
+    assert_true(is_overlong(day, &reports));
+    reports_done(&reports);
+    day_free(day);
+}
+
 static void an_exemption_covers_only_its_case(void **state)
 {
     (void)state;
@@ -563,6 +603,7 @@ int main(void)
         cmocka_unit_test(a_false_report_is_detected),
         cmocka_unit_test(a_failover_may_headline_only_over_a_shorter_outage),
         cmocka_unit_test(an_exemption_covers_only_its_case),
+        cmocka_unit_test(only_a_scale_to_0_soon_after_a_crash_prolongs_its_incident),
         cmocka_unit_test(a_false_claim_is_detected),
         cmocka_unit_test(only_the_first_picture_is_read),
         cmocka_unit_test(days_that_were_once_wrong_are_right),
