@@ -10,7 +10,7 @@
 
 # To deploy a NeoSet, wait and roll back: apply, set image, restart, status, history and undo.
 # On the other kinds in your manifests, add: get, create, patch.
-# For helm upgrade --wait and helm rollback, add on those kinds and on Secrets: get, list, watch, create, update, patch, delete.
+# For helm upgrade --wait and helm rollback, add on those kinds and on Secrets and ConfigMaps: get, list, watch, create, update, patch, delete.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
