@@ -23,12 +23,13 @@ RUN make image-slim && tools/package/unpack build/neoset-image-slim.tar /image
 FROM source AS full-files
 RUN make image && tools/package/unpack build/neoset-image.tar /image
 
-FROM full-files AS cli-files
-RUN cp "$(tests/e2e/tools/build kubectl)/kubectl" build
+# The controller's own Helm may be Helm 3, which cannot deploy a NeoSet.
+FROM source AS cli-files
+RUN cp "$(tests/e2e/tools/build kubectl)/kubectl" "$(tools/helm 4)" build
 
-# A shell with neosetctl, neoset-audit, neoset-history, kubectl and Helm.
+# A shell with neosetctl, neoset-audit, neoset-history, kubectl and Helm 4.
 FROM debian:12 AS cli
-COPY --from=cli-files /src/build/kubectl /image/usr/local/bin/helm /usr/local/bin/
+COPY --from=cli-files /src/build/kubectl /src/build/helm /usr/local/bin/
 COPY --from=source /src/build/*.deb /tmp/
 RUN apt-get update && apt-get install -y /tmp/*.deb && rm -r /tmp/*.deb /var/lib/apt/lists/*
 WORKDIR /work
