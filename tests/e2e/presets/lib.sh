@@ -30,7 +30,8 @@
 #   before_rollout, check_rollout  Prepare and make more checks of a rollout, such as expect 0 result .redSeconds.
 #   before_eviction                Waits until the database allows another switchover.
 #   check_eviction POD             Fails unless that pod switched over before it stopped.
-#   after_delete_all               Does what the user of a StatefulSet must also do once all pods are back.
+#   before_delete_all              Does what the user of a StatefulSet must also do before deleting all pods.
+#   after_delete_all               The same once all pods are back.
 #   nothing_is_switched_off        Fails if a hook left a setting behind.
 # shellcheck disable=SC2034,SC2119,SC2120 # the adapters and the rows use these variables and arguments
 
@@ -50,6 +51,7 @@ before_rollout() { :; }
 check_rollout() { :; }
 before_eviction() { :; }
 check_eviction() { :; }
+before_delete_all() { :; }
 after_delete_all() { :; }
 nothing_is_switched_off() { :; }
 
@@ -206,6 +208,7 @@ evict() { # POD
 delete_all() {
     local before
     before=$(container_ids)
+    before_delete_all
     # shellcheck disable=SC2046 # a list of pods
     k delete pods --wait=false $(members) >/dev/null
     eventually has_restarted "$replicas" "$before"

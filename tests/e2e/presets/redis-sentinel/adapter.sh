@@ -45,4 +45,7 @@ move_leader() {
 }
 knows_priority() { [[ $(sentinel "$1" sentinel replicas mymaster | xargs) == *'slave-priority 1 '* ]]; }
 
+# The manual says to stop the clients: pod 0 comes back as the primary, without what the others took after it had stopped.
+before_delete_all() { redis "$(leaders)" client pause 60000 write; }
+
 nothing_is_switched_off() { expect OK redis "$(leaders)" set unpaused yes; }
