@@ -71,7 +71,7 @@ class Journal:
             return step["audit_id"].rpartition("-")[0].removeprefix("neo-") + '"' not in json.dumps(found)
         if step["action"] == "patch-metadata":
             sent = json.loads(step["body"])["metadata"].get("annotations")
-            if not (sent and found and sent.items() <= found["metadata"].get("annotations", {}).items()):
+            if not (sent and found) or any(found["metadata"].get("annotations", {}).get(key) != sent[key] for key in sent):
                 return False
         is_inferred = step["action"] in KEYLESS and step["outcome"] == "applied" and not step["http"]
         return is_inferred and not (found and found["metadata"]["resourceVersion"] == step["version"])

@@ -34,10 +34,11 @@ SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delet
            "in-place/update-in-place.Pod/after/old", "gitlabcore/apply.StatefulSet/after/old",
            "declared/orphan-delete.StatefulSet/after/lose-pod", "crashing/watch/pods", "adopt-release"]
 # An injected bug for each excuse of Journal.is_excused(), and a cell that must fail with it.
-BUGS = {"step-key-is-overlooked": "resize/grow-claim.PersistentVolumeClaim/after/lose-pod",
-        "created-object-is-not-found": "resize/create-revision.ControllerRevision/after/lose-pod",
-        "unsent-annotation-is-applied": "resize/patch-metadata.Pod/before/delete",
-        "unsent-delete-is-applied": "replace/delete.PersistentVolumeClaim/before/same"}
+BUGS = {"resize/grow-claim.PersistentVolumeClaim/after/lose-pod": "step-key-is-overlooked",
+        "resize/create-revision.ControllerRevision/after/lose-pod": "created-object-is-not-found",
+        "resize/patch-metadata.Pod/before/delete": "unsent-annotation-is-applied",
+        "resize/patch-metadata.Pod.2/before/same": "unsent-annotation-is-applied",
+        "replace/delete.PersistentVolumeClaim/before/same": "unsent-delete-is-applied"}
 Play = Callable[[Cluster], object]
 serials = itertools.count(1)
 
@@ -188,14 +189,14 @@ def run_cells(options: argparse.Namespace, folder: Path) -> list[bool]:
                     selected.append(cell)
                     if not options.list:
                         plays[pool.submit(run, server(folder / cell, f"cell-{next(serials)}"))] = cell
-                    for bug in (bug for bug in BUGS if BUGS[bug] == cell and not options.list):
-                        cluster = server(folder / bug, f"cell-{next(serials)}")
+                    if (bug := BUGS.get(cell)) and not options.list:
+                        cluster = server(folder / bug / cell, f"cell-{next(serials)}")
                         plays[pool.submit(catch_bug, cluster, run, bug)] = f"{cell} with the bug {bug}"
         results += [report(plays[done], done.exception()) for done in as_completed(plays)]
     if options.list:
         print(*selected, sep="\n")
     return results + [report(pattern, Failure("no cell has this name; see --list"))
-                      for pattern in [*patterns, *(BUGS.values() if patterns == ["*"] else ())]
+                      for pattern in [*patterns, *(BUGS if patterns == ["*"] else ())]
                       if not any(matches(cell, pattern) for cell in selected)]
 
 
