@@ -419,9 +419,19 @@ class Replace(Command):
         if self.wanted and uid_of(self.found_claims["data-db-1"]) in self.replaced:
             self.replaced.add(uid_of(self.found_pods["db-1"]))
 
+    def follow_warning(self) -> None:
+        """After SIGTERM, the command waits one second for a response. A slower one leaves its last step in doubt."""
+        if all(step["outcome"] for step in self.journal.steps()):
+            return
+        remedy = ["continue", "--cancel", "db-1"]
+        require(" ".join(["neosetctl", *remedy]) in (self.cluster.folder / "neosetctl.log").read_text(), "no remedy")
+        result = self.cluster.neosetctl(*remedy)
+        require(result.code == 0, f"the remedy failed: {result.output}")
+
     def resume(self) -> None:
         is_done = self.stop_code == 0 and self.cluster.signal == "TERM"  # it has exited with 0, so nobody reruns it
         if is_done:
+            self.follow_warning()
             self.check()
         else:
             is_done = self.resume_with(self.arguments(), may_refuse=not self.wanted).code == 0
@@ -429,6 +439,10 @@ class Replace(Command):
             self.journal.check_closed()
         if is_done or self.journal.outcome("replace") == "completed":
             require(self.replaced.isdisjoint(map(uid_of, self.cluster.all(PVC).values())), "the old PVC still exists")
+
+    def then_slow_server(self) -> None:
+        self.remember()
+        self.resume()
 
     def then_rerun(self) -> None:
         """On another machine, and then on the first. Once the mark is gone, a rerun there is a new request."""

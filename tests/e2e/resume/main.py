@@ -87,7 +87,7 @@ def changes_of(operation: Operation, moment: str) -> list[str]:
     if isinstance(operation, AdoptRelease):
         return [] if moment == "term" else list(operation.more_changes)
     if moment == "term":
-        return ["same"]
+        return ["same", "slow_server"] if isinstance(operation, Replace) else ["same"]
     return [*(() if isinstance(operation, (FirstOfTwo, Autoscaled, Retained)) else CHANGES), *operation.more_changes]
 
 
@@ -134,6 +134,9 @@ def find_cells(cluster: Cluster, name: str) -> dict[str, Play]:
 def play(cluster: Cluster, cell: str, crash: str) -> None:
     name, _, moment, change = cell.split("/")
     cluster.signal = "TERM" if moment == "term" else "KILL"
+    if change == "slow_server":
+        assert isinstance(cluster, Kubesim)
+        cluster.faults = "slow=2s,verb=patch,resource=neosets/,times=0"
     with cluster:
         operation = begin(cluster, name, crash)
         accepted_elsewhere = set()
