@@ -80,7 +80,7 @@ void sorted_rows_add(struct sorted_rows *rows, struct row_order order, const str
     EACH (cell, cells, rows->sheet->count) {
         PRE(!cell->bytes);
         enum cell_type type = !cell->is_set ? CELL_NULL : cell->text ? CELL_TEXT : CELL_NUMBER;
-        buf_add_char(&bytes, (char)(type + CELL_TYPES * cell->tone));
+        buf_add_char(&bytes, (char)((int)type + CELL_TYPES * (int)cell->tone));
         if (type == CELL_TEXT)
             buf_add(&bytes, cell->text, strlen(cell->text) + 1);
         else if (type == CELL_NUMBER)
@@ -97,8 +97,9 @@ static void read_cells(const struct kept_row *row, struct sheet_cell *cells, siz
 {
     const char *next = after_text(after_text(row->bytes));
     EACH_MUTABLE (cell, cells, count) {
-        enum cell_type type = *next % CELL_TYPES;
-        *cell = (struct sheet_cell){.is_set = type != CELL_NULL, .tone = *next++ / CELL_TYPES};
+        unsigned type_and_tone = (unsigned char)*next++;
+        enum cell_type type = type_and_tone % CELL_TYPES;
+        *cell = (struct sheet_cell){.is_set = type != CELL_NULL, .tone = type_and_tone / CELL_TYPES};
         if (type == CELL_TEXT) {
             cell->text = next;
             next = after_text(next);
