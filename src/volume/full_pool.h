@@ -4,8 +4,9 @@
  * external-resizer that is no final error: it records only an Event, and retries the same size even after the
  * request is lowered. So a mistyped size must not reach a second PVC.
  *
- * Some drivers return the same code for a call that the cloud has throttled, which the next retry mends. So
- * the error holds other PVCs back at once, but the pool counts as full only after a minute. No I/O. */
+ * Some drivers return the same code for a call that the cloud has throttled, and nothing tells the two apart.
+ * So the error holds the other PVCs back, and is never a failure: only the user's timeout ends the wait. No
+ * I/O. */
 #pragma once
 
 #include "volume/quantity.h"
@@ -28,10 +29,7 @@ enum pool_verdict pool_judge(const struct pool_attempt *attempt, const struct qu
                              const cJSON *events);
 /* The same for a PVC and a size from a manifest, which may be NULL. */
 enum pool_verdict pool_judge_claim(const cJSON *claim, const cJSON *wanted, const cJSON *events);
-/* Whether an obstacle has lasted so long that the caller gives up. now_us is by the cluster's clock. */
-bool pool_is_full(const struct pool_attempt *attempt, const cJSON *events, int64_t now_us);
-/* For a full pool: "stays stuck until ...", with the remedy and without a final period. The caller
- * frees it. */
+/* "waits for ...", with both causes and the remedy, and without a final period. The caller frees it. */
 char *pool_describe(const struct pool_attempt *attempt, enum pool_verdict verdict, const char *namespace);
 
 /* The path that lists the Events of a namespace's failed expansions. The caller frees it. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Lists the Events of failed expansions while the storage driver works on a PVC of a NeoSet, because only
- * they show a full pool (volume/full_pool.h). Under a role without that permission, no expansion counts as
- * failed. After any other failure, the other PVCs wait for another list. */
+ * they show a full pool (volume/full_pool.h). Under a role without that permission, that error holds
+ * no PVC back. After any other failure, the other PVCs wait for another list. */
 #include "neoset/controller/internal.h"
 
 #include "volume/full_pool.h"

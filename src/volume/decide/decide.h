@@ -80,7 +80,6 @@ struct volume_input {
     const cJSON *pods;    /* the namespace's pods, to see which PVCs they mount; or NULL */
     const cJSON *classes; /* StorageClasses; if NULL, only a PVC without a class is refused */
     const cJSON *events;  /* of failed expansions; or NULL. Only sizes_progress_make() reads them */
-    int64_t events_us;    /* when they were listed, by the API server's clock */
 };
 
 /* Linear in the number of PVCs, apart from sorting their names. */

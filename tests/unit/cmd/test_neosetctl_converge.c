@@ -295,8 +295,7 @@ static void a_growth_that_failed_is_led_back(void **state)
     assert_history(stage);
 }
 
-/* Nothing but an Event of the claim says that the pool is full. test_converge_writes.c has the end of the
- * wait. */
+/* Nothing but an Event of the claim says that the pool is full. The timeout ends the wait. */
 static void a_full_pool_stops_the_resize_at_its_first_pvc(void **state)
 {
     struct stage *stage = *state;

@@ -157,46 +157,41 @@ static void a_size_that_fails_on_a_full_pool_reaches_one_pvc(void **state)
     set_size(scene, "20Ti");
     pass(scene, 300 * US_PER_S);
     assert_int_equal(count_requests(scene, "20Ti"), 1);
-    assert_true(set_condition_is(scene, "Stalled", "True"));
-    assert_says(scene, "data-mysql-0 stays stuck until its storage pool has room for 20Ti");
+    assert_says(scene, "data-mysql-0 waits for 20Ti");
+    assert_says(scene, "either its storage pool is full or the cloud is throttling it");
     assert_says(scene, "resize expand pvc/NAME");
 
     set_size(scene, "20Gi");
     pass(scene, 20 * US_PER_S);
     assert_int_equal(count_requests(scene, "20Gi"), 3);
     pass(scene, 60 * US_PER_S); /* kubesim, unlike the real resizer, begins anew with the lowered size */
-    assert_says(scene, "data-mysql-0 stays stuck");
+    assert_says(scene, "data-mysql-0 waits for 20Gi");
     set_resizer(scene, CLAIM(0), "ok");
     pass(scene, 600 * US_PER_S);
     assert_true(set_condition_is(scene, "Ready", "True"));
 }
 
-static void a_throttled_call_holds_the_other_pvcs_and_stalls_nothing(void **state)
+static void a_long_throttle_holds_the_other_pvcs_and_fails_nothing(void **state)
 {
     struct scene *scene = run_with_claims(state, MOUNT);
     set_resizer(scene, CLAIM(0), "pool-full");
     set_size(scene, "2Gi");
-    pass(scene, 50 * US_PER_S);
+    pass(scene, 100 * US_PER_S);
+    assert_says(scene, "data-mysql-0 waits for 2Gi");
+    assert_int_equal(count_events(scene, "VolumeExpansionStalled"), 0);
+    pass(scene, 200 * US_PER_S);
+    assert_int_equal(count_events(scene, "VolumeExpansionStalled"), 1);
     assert_int_equal(count_requests(scene, "2Gi"), 1);
     assert_false(set_condition_is(scene, "Stalled", "True"));
+    assert_false(set_condition_is(scene, "Ready", "True"));
     set_resizer(scene, CLAIM(0), "ok");
-    pass(scene, 120 * US_PER_S);
+    pass(scene, 600 * US_PER_S);
     assert_int_equal(count_requests(scene, "2Gi"), 3);
     assert_true(set_condition_is(scene, "Ready", "True"));
     assert_int_equal(count_events(scene, "VolumeGrowthFailed"), 0);
 }
 
-static void a_full_pool_stalls_after_a_minute(void **state)
-{
-    struct scene *scene = run_with_claims(state, MOUNT);
-    set_resizer(scene, CLAIM(0), "pool-full");
-    set_size(scene, "2Gi");
-    pass(scene, 75 * US_PER_S);
-    assert_true(set_condition_is(scene, "Stalled", "True"));
-    assert_int_equal(count_requests(scene, "2Gi"), 1);
-}
-
-static void without_the_permission_to_list_events_no_pool_counts_as_full(void **state)
+static void without_the_permission_to_list_events_a_full_pool_holds_no_pvc(void **state)
 {
     struct scene *scene = run_with_claims(state, MOUNT);
     set_resizer(scene, CLAIM(0), "pool-full");
@@ -261,9 +256,8 @@ int main(void)
         scene_test(a_volume_that_has_the_new_size_is_left_alone),
         scene_test(an_expansion_that_does_not_end_is_called_stalled),
         scene_test(a_size_that_fails_on_a_full_pool_reaches_one_pvc),
-        scene_test(a_throttled_call_holds_the_other_pvcs_and_stalls_nothing),
-        scene_test(a_full_pool_stalls_after_a_minute),
-        scene_test(without_the_permission_to_list_events_no_pool_counts_as_full),
+        scene_test(a_long_throttle_holds_the_other_pvcs_and_fails_nothing),
+        scene_test(without_the_permission_to_list_events_a_full_pool_holds_no_pvc),
         scene_test(only_the_controllers_own_request_follows_a_lowered_template),
         scene_test(a_driver_that_expands_only_detached_volumes_is_named),
         scene_test(a_claim_that_no_container_mounts_gets_a_warning_for_each_spec),

@@ -247,8 +247,7 @@ static inline void look(struct scene *scene)
                                              .namespace_uid = scene->namespace_uid,
                                              .wall_us = NOW_US + scene->wall_off_us,
                                              .boot_us = scene->boot_us,
-                                             .pods_boot_us = scene->boot_us,
-                                             .events_us = NOW_US + scene->boot_us - FIRST_BOOT_US};
+                                             .pods_boot_us = scene->boot_us};
     converge_take_snapshot(scene->converge, &scene->look);
     next(scene);
 }

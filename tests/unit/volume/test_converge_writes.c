@@ -596,13 +596,15 @@ TABLE(a_named_pvc_is_expanded_alone)
                         "}, allocatedResourceStatuses: {storage: ControllerResizeInProgress}, conditions: "  \
                         "[{type: Resizing, status: 'True', lastTransitionTime: '2020-01-01T00:20:00Z'}]}")   \
     FAILED_WITH("ResourceExhausted", "2020-01-01T00:" failed "Z")
-#define HOLDS_OTHERS FAILS("*PVC data-db-0 stays stuck until its storage pool has room for 2Gi*pvc/NAME*")
+#define BOTH_CAUSES "the storage driver reports ResourceExhausted*pool is full or the cloud is throttling"
+#define HOLDS_OTHERS_TEXT "*data-db-0 waits for 2Gi: " BOTH_CAUSES "*pvc/NAME*"
+#define HOLDS_OTHERS .actions = "wait; ", .says = HOLDS_OTHERS_TEXT
 
 TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
 {
     static const struct resize_row rows[] = {
         {"resize expand", NO_MANIFEST, ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
-         .then = FULL_POOL("2Gi", "2Gi"), .actions = TRY_PVCS "data-db-0 to 2Gi; ", HOLDS_OTHERS},
+         .then = FULL_POOL("2Gi", "2Gi"), .actions = TRY_PVCS "data-db-0 to 2Gi; wait; ", .says = HOLDS_OTHERS_TEXT},
         {"a rerun", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), ONLY("data=2Gi"), HOLDS_OTHERS},
         {"a retry", NO_MANIFEST AFTER_RETRY("2Gi", "2Gi", "14:00", "15:00"), ONLY("data=2Gi"), HOLDS_OTHERS},
         {"an Event from before the request", NO_MANIFEST AFTER_RETRY("2Gi", "2Gi", "16:00", "15:00"),
@@ -612,7 +614,7 @@ TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
         {"a GitLabCore", FULL_POOL("2Gi", "2Gi"), CONTROLLER, HOLDS_OTHERS},
         {"its recovery", FULL_POOL("2Gi", "2Gi"), CONTROLLER, RECOVER, HOLDS_OTHERS},
         {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) FULL_POOL("2Gi", "2Gi"), MODE(DECLARED),
-         CONTROLLER, .says = "data-db-0 stays stuck*pvc/NAME*"},
+         CONTROLLER, .says = HOLDS_OTHERS_TEXT},
         {"the wait for the file systems", SET(TEMPLATE("2Gi")) FULL_POOL("2Gi", "2Gi") PVC(1, HAS("2Gi")),
          FILE_SYSTEM, HOLDS_OTHERS},
         {"before Kubernetes 1.32",
@@ -630,38 +632,24 @@ TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
     run_resizes(rows, ARRAY_SIZE(rows));
 }
 
-#define STAYS_STUCK FAILS("*data-db-0 stays stuck until its storage pool has room for 2Ti*")
+#define STAYS_STUCK .says = "*data-db-0 waits for 2Ti: " BOTH_CAUSES "*"
 
-/* The first failure was two seconds ago. */
-TABLE(a_pool_counts_as_full_only_after_a_minute)
+TABLE(a_resize_outlasts_a_long_throttle)
 {
     static const struct resize_row rows[] = {
-        {"the retry succeeds", NO_MANIFEST THROTTLED("2Gi", "2Gi"), ONLY("data=2Gi"), .after = "wait 45s",
-         .then = PVC(0, HAS("2Gi")), .actions = "wait 45s; " EXPAND_PVC(1)},
-        {"resize converge", THROTTLED("2Gi", "2Gi"), .after = "wait 45s", .then = PVC(0, HAS("2Gi")),
-         .actions = "wait 45s; " EXPAND_ONE(1) RECREATE},
-        {"a GitLabCore", THROTTLED("2Gi", "2Gi"), CONTROLLER, .after = "wait 45s", .then = PVC(0, HAS("2Gi")),
-         .actions = "wait 45s; " EXPAND_ONE(1) RECREATE},
+        {"the retry succeeds", NO_MANIFEST THROTTLED("2Gi", "2Gi"), ONLY("data=2Gi"), .after = "wait 300s",
+         .then = PVC(0, HAS("2Gi")), .actions = "wait 300s; " EXPAND_PVC(1)},
+        {"resize converge", THROTTLED("2Gi", "2Gi"), .after = "wait 300s", .then = PVC(0, HAS("2Gi")),
+         .actions = "wait 300s; " EXPAND_ONE(1) RECREATE},
+        {"a GitLabCore", THROTTLED("2Gi", "2Gi"), CONTROLLER, .after = "wait 300s", .then = PVC(0, HAS("2Gi")),
+         .actions = "wait 300s; " EXPAND_ONE(1) RECREATE},
         {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) THROTTLED("2Gi", "2Gi"), MODE(DECLARED),
-         CONTROLLER, .says = "0 of 2 PVCs*data-db-0: the storage driver reported an error and will retry"},
+         CONTROLLER, .says = "0 of 2 PVCs" HOLDS_OTHERS_TEXT},
         {"the wait for the file systems", SET(TEMPLATE("2Gi")) THROTTLED("2Gi", "2Gi") PVC(1, HAS("2Gi")),
-         FILE_SYSTEM, .after = "wait 45s", .then = PVC(0, HAS("2Gi")), .actions = "wait 45s; "},
+         FILE_SYSTEM, .after = "wait 300s", .then = PVC(0, HAS("2Gi")), .actions = "wait 300s; "},
         {"a plan does not wait", THROTTLED("2Gi", "2Gi"), MODE(PLAN), .actions = "check; try data-db-1; "},
-        {"the error lasts", NO_MANIFEST THROTTLED("2Gi", "2Gi"), ONLY("data=2Gi"), .actions = "wait 58s; ",
-         HOLDS_OTHERS},
-        {"an Event for each failure",
-         NO_MANIFEST AT_DRIVER("2Gi", "2Gi")
-             EVENTS(FAILURE("ResourceExhausted", YOUNG, YOUNG) FAILURE("ResourceExhausted", OLD, OLD)),
-         ONLY("data=2Gi"), HOLDS_OTHERS},
-        {"another error came in between",
-         NO_MANIFEST AT_DRIVER("2Gi", "2Gi") EVENTS(FAILURE("ResourceExhausted", OLD, YOUNG) FAILURE(
-             "DeadlineExceeded", OLD, "2023-11-14T22:13:00Z")),
-         ONLY("data=2Gi"), .actions = "wait 40s; ", HOLDS_OTHERS},
-        {"the Event began in an earlier expansion",
-         NO_MANIFEST BEGUN_AT("2Gi", "2Gi", YOUNG) EVENTS(FAILURE("ResourceExhausted", OLD, YOUNG)),
-         ONLY("data=2Gi"), .actions = "wait 58s; ", HOLDS_OTHERS},
-        {"a corrected size does not wait for the verdict", NO_MANIFEST THROTTLED("2Gi", "2Ti"),
-         ONLY("data=2Gi"), .actions = EXPAND_PVC(1) "wait 58s; ", STAYS_STUCK},
+        {"a corrected size", NO_MANIFEST THROTTLED("2Gi", "2Ti"), ONLY("data=2Gi"), .after = "wait 300s",
+         .then = PVC(0, HAS("2Ti")), .actions = EXPAND_PVC(1) "wait 300s; "},
     };
     run_resizes(rows, ARRAY_SIZE(rows));
 }
@@ -670,16 +658,16 @@ TABLE(the_corrected_size_reaches_the_others)
 {
     static const struct resize_row rows[] = {
         {"resize expand", NO_MANIFEST FULL_POOL("2Ti", "2Ti"), ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
-         .then = FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_PVCS, STAYS_STUCK},
+         .then = FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_PVCS "wait; ", STAYS_STUCK},
         {"a retry", NO_MANIFEST AFTER_RETRY("2Gi", "2Ti", "16:00", "15:00"), ONLY("data=2Gi"),
-         .actions = EXPAND_PVC(1), STAYS_STUCK},
-        {"resize converge recreates nothing", FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_ONE(1), STAYS_STUCK},
+         .actions = EXPAND_PVC(1) "wait; ", STAYS_STUCK},
+        {"resize converge recreates nothing", FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_ONE(1) "wait; ", STAYS_STUCK},
         {"a recovery lowers the template", SET(TEMPLATE("2Ti")) FULL_POOL("2Gi", "2Ti") PVC(1, HAS("2Gi")),
          RECOVER, .actions = "check; " RECREATE},
         {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) FULL_POOL("2Gi", "2Ti"), MODE(DECLARED),
-         CONTROLLER, .actions = EXPAND_PVC(1), .says = "data-db-0 stays stuck*"},
+         CONTROLLER, .actions = EXPAND_PVC(1), STAYS_STUCK},
         {"the wait for the file systems", SET(TEMPLATE("2Gi")) FULL_POOL("2Gi", "2Ti") PVC(1, HAS("2Gi")),
-         FILE_SYSTEM, STAYS_STUCK},
+         FILE_SYSTEM, .actions = "wait; ", STAYS_STUCK},
     };
     run_resizes(rows, ARRAY_SIZE(rows));
 }
@@ -895,7 +883,7 @@ int main(void)
         cmocka_unit_test(each_pvc_of_an_expansion_stands_on_its_own),
         cmocka_unit_test(a_named_pvc_is_expanded_alone),
         cmocka_unit_test(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc),
-        cmocka_unit_test(a_pool_counts_as_full_only_after_a_minute),
+        cmocka_unit_test(a_resize_outlasts_a_long_throttle),
         cmocka_unit_test(the_corrected_size_reaches_the_others),
         RULE(an_infeasible_resize_expand_is_not_resumed),
         cmocka_unit_test(a_provisioner_that_never_expands_is_named),

@@ -190,7 +190,7 @@ static void objects_of_strange_shapes(void **state)
             CLEANUP_JSON cJSON *a = parse(rows[i]);
             CLEANUP_JSON cJSON *b = parse(rows[j]);
             CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
-            volume_decide(&(struct volume_input){a, b, b, b, b, b, b, 0}, &decision);
+            volume_decide(&(struct volume_input){a, b, b, b, b, b, b}, &decision);
             CLEANUP_FREE char *text = volume_decision_text(&decision);
             CLEANUP_JSON cJSON *tree = volume_decision_json(&decision);
             assert_non_null(tree);

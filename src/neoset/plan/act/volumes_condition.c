@@ -65,7 +65,7 @@ static bool has_stalled(const struct volumes *volumes)
 {
     struct plan *plan = volumes->plan;
     struct neoset_wait_view view;
-    if (volumes->at_driver)
+    if (volumes->at_driver || volumes->exhausted)
         return plan_await(plan, WAIT_DRIVER, GROWTH_STALLED_US,
                           "until the storage driver has expanded the volumes");
     if (plan_find_wait(plan, WAIT_DRIVER, KUBE_NEOSET, plan->set->name, GROWTH_STALLED_US, &view))
@@ -171,15 +171,17 @@ static void report_idle(const struct volumes *volumes, const char *progress)
             : xstrdup(progress));
 }
 
-static void report_full_pool(const struct volumes *volumes)
+/* A cloud's rate limit often passes within seconds, so the Warning comes only once the expansion has stalled.
+ */
+static void report_exhausted(const struct volumes *volumes, const char *progress, bool is_stalled)
 {
     struct plan *plan = volumes->plan;
-    const struct cached_claim *claim = volumes->stuck;
+    const struct cached_claim *claim = volumes->exhausted;
     const struct pool_attempt attempt = volumes_pool_attempt(claim);
-    CLEANUP_FREE char *text = pool_describe(&attempt, volumes->stuck_verdict, plan->set->namespace);
-    set_condition(plan, "Infeasible", MESSAGE_BLOCKED, xasprintf("%s %s", claim->name, text));
-    plan_event(plan, -1, true, "VolumeGrowthFailed", NULL, "%s", plan->volumes_text);
-    set_refused_claim(plan, claim);
+    CLEANUP_FREE char *text = pool_describe(&attempt, volumes->exhausted_verdict, plan->set->namespace);
+    set_condition(plan, "Resizing", MESSAGE_CREATING, xasprintf("%s; %s %s", progress, claim->name, text));
+    if (is_stalled)
+        plan_event(plan, -1, true, "VolumeExpansionStalled", NULL, "%s %s.", claim->name, text);
 }
 
 static void report_progress(struct volumes *volumes, bool is_stalled)
@@ -202,8 +204,8 @@ static void report_progress(struct volumes *volumes, bool is_stalled)
                       xasprintf("%s; the API server rejected the expansion of %s: %s", progress,
                                 volumes->too_small->name, refusal->message));
         set_refused_claim(plan, volumes->too_small);
-    } else if (volumes->stuck) {
-        report_full_pool(volumes);
+    } else if (volumes->exhausted) {
+        report_exhausted(volumes, progress, is_stalled);
     } else if (is_stalled) {
         report_stall(volumes, progress);
     } else if (volumes->too_small && !volumes->retried) {
@@ -250,7 +252,7 @@ static bool report_unmounted(struct plan *plan)
 /* Whether the Bound PVCs cannot get their size. The wait for a Pending one must not hide that. */
 static bool has_failure(const struct volumes *volumes, const char *shortage)
 {
-    return shortage || volumes_first_infeasible(volumes) || volumes->stuck || refusal_of(volumes);
+    return shortage || volumes_first_infeasible(volumes) || volumes->exhausted || refusal_of(volumes);
 }
 
 /* Stalled fails `helm upgrade --wait` at once. So a new pod's PVC, which only has to be Bound first, is

@@ -37,8 +37,8 @@ struct volumes {
     const struct cached_claim *waiting;   /* the first by name that is still expanding */
     const struct cached_claim *at_driver; /* the same, whose volume the driver has not expanded yet */
     const struct cached_claim *retried;   /* the first by name whose expansion the driver retries */
-    const struct cached_claim *stuck;     /* the first by name whose pool is full */
-    enum pool_verdict stuck_verdict;
+    const struct cached_claim *exhausted; /* the first by name whose driver reports ResourceExhausted */
+    enum pool_verdict exhausted_verdict;
     const struct cached_claim *excessive; /* the first by name whose unmet request cannot be lowered */
     const struct claims *shrunk;          /* a template that was lowered below one of its volumes */
     const struct claims *rolled_back;     /* the same, but to an earlier size */

@@ -108,20 +108,6 @@ static enum pool_verdict judge_pool(const struct plan *plan, const struct cached
                       observed_resize_events(plan->snapshot->observed));
 }
 
-/* Until the error has lasted, it may be that of a throttled call, so the Events are listed again. */
-static void observe_pool_error(struct volumes *volumes, const struct cached_claim *claim,
-                               enum pool_verdict verdict)
-{
-    const struct neoset_snapshot *snapshot = volumes->plan->snapshot;
-    const struct pool_attempt attempt = volumes_pool_attempt(claim);
-    if (!pool_is_full(&attempt, observed_resize_events(snapshot->observed), snapshot->wall_us)) {
-        plan_requeue_at(volumes->plan, snapshot->boot_us + EVENTS_POLL_US);
-    } else if (first_by_name(volumes->stuck, claim) == claim) {
-        volumes->stuck = claim;
-        volumes->stuck_verdict = verdict;
-    }
-}
-
 void volumes_observe_claim(struct volumes *volumes, const struct cached_claim *claim)
 {
     int ordinal = -1;
@@ -139,8 +125,10 @@ void volumes_observe_claim(struct volumes *volumes, const struct cached_claim *c
     enum pool_verdict pool = judge_pool(volumes->plan, claim, claims);
     claims->is_at_driver |= claim->attempted_size != NULL;
     claims->lacks_room |= pool == POOL_HOLDS_OTHERS;
-    if (pool != POOL_NO_OBSTACLE)
-        observe_pool_error(volumes, claim, pool);
+    if (pool != POOL_NO_OBSTACLE && first_by_name(volumes->exhausted, claim) == claim) {
+        volumes->exhausted = claim;
+        volumes->exhausted_verdict = pool;
+    }
     if (quantity_compare(&claim->request_value, &claims->template->size_value) < 0) {
         volumes->too_small = first_by_name(volumes->too_small, claim);
         return;
