@@ -305,12 +305,22 @@ static char *refuse_controller(const struct replacement *replacement)
     return NULL;
 }
 
+static bool has_terminating_claim(const struct replacement *replacement)
+{
+    return JSON_ANY(template, kube_claim_templates(replacement->object),
+                    kube_object_is_deleting(find_claim(replacement->claims, template, replacement->name)));
+}
+
 /* A pod whose volume is lost holds up a rollout for good, so there must be a way to replace it. It is allowed
  * if the rollout is paused and the pod has no node, because that takes nothing down. */
 static char *refuse_rollout(const struct replacement *replacement)
 {
     const struct set_view *set = replacement->set;
     if (!set->is_rolling && !set->template_waits)
+        return NULL;
+    /* The replacement has begun. The controller recreates no pod whose PVC is terminating, so the rollout and
+     * this command would wait for each other. Every other pod must still be available. */
+    if (has_terminating_claim(replacement))
         return NULL;
     const cJSON *pod = find_pod(replacement, replacement->name);
     if (node_of(pod))

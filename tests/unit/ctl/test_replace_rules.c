@@ -144,6 +144,9 @@ static void each_refusal_names_its_cause(void **state)
         {CONDITION("Progressing", "TemplatePending"), "rollout is in progress"},
         {ROLLING "," UNSCHEDULED, "neosetctl pause db -n shop"},
         {ROLLING "," UNSCHEDULED "," PAUSED, NULL},
+        {ROLLING ",'claims.2." DELETED, NULL},
+        {ROLLING ",'claims.2." DELETED "," FAILING("1"), "every other pod must be available"},
+        {ROLLING ",'claims.1." DELETED, "rollout is in progress"},
 
         {"'pods.2.metadata.ownerReferences':[]", "does not belong"},
         {"'pods.2.metadata.labels.role':'primary'", "it is labelled as the primary"},
