@@ -170,6 +170,12 @@ TABLE(the_wait_for_file_systems_succeeds_only_when_every_pvc_has_the_size)
     static const struct resize_row rows[] = {
         {"they grow", FILE_SYSTEM, .after = "wait 9s", .then = BOTH_PVCS(HAS("2Gi")),
          .actions = EXPAND RECREATE "wait 9s; ", .says = "*PVCs resized, recreated" SAME_PODS},
+        {"one has no pod", PVC(7, ""), FILE_SYSTEM, .after = "wait 9s",
+         .then = BOTH_PVCS(HAS("2Gi")) PVC(7, ON_NODE("2Gi")),
+         .actions =
+             TRY "try data-db-7; data-db-0 to 2Gi; data-db-1 to 2Gi; data-db-7 to 2Gi; " RECREATE "wait 9s; ",
+         .says =
+             "*2Gi, PVC expansion requested, recreated*no pod uses PVC data-db-7, so its file system grows*"},
         {"one waits", RESIZED(HAS("2Gi"), ON_NODE("2Gi")), FILE_SYSTEM, .actions = "wait; ",
          .says = "PVC data-db-1 has not*"},
         {"two wait", RESIZED(ON_NODE("2Gi"), ON_NODE("2Gi")), FILE_SYSTEM, .actions = "wait; ",
@@ -604,7 +610,8 @@ TABLE(a_size_that_fails_on_a_full_pool_reaches_no_other_pvc)
 {
     static const struct resize_row rows[] = {
         {"resize expand", NO_MANIFEST, ONLY("data=2Gi"), .after = "data-db-0 to 2Gi",
-         .then = FULL_POOL("2Gi", "2Gi"), .actions = TRY_PVCS "data-db-0 to 2Gi; wait; ", .says = HOLDS_OTHERS_TEXT},
+         .then = FULL_POOL("2Gi", "2Gi"), .actions = TRY_PVCS "data-db-0 to 2Gi; wait; ",
+         .says = HOLDS_OTHERS_TEXT},
         {"a rerun", NO_MANIFEST FULL_POOL("2Gi", "2Gi"), ONLY("data=2Gi"), HOLDS_OTHERS},
         {"a retry", NO_MANIFEST AFTER_RETRY("2Gi", "2Gi", "14:00", "15:00"), ONLY("data=2Gi"), HOLDS_OTHERS},
         {"an Event from before the request", NO_MANIFEST AFTER_RETRY("2Gi", "2Gi", "16:00", "15:00"),
@@ -641,8 +648,8 @@ TABLE(a_resize_outlasts_a_long_throttle)
          .then = PVC(0, HAS("2Gi")), .actions = "wait 300s; " EXPAND_PVC(1)},
         {"resize converge", THROTTLED("2Gi", "2Gi"), .after = "wait 300s", .then = PVC(0, HAS("2Gi")),
          .actions = "wait 300s; " EXPAND_ONE(1) RECREATE},
-        {"a GitLabCore", THROTTLED("2Gi", "2Gi"), CONTROLLER, .after = "wait 300s", .then = PVC(0, HAS("2Gi")),
-         .actions = "wait 300s; " EXPAND_ONE(1) RECREATE},
+        {"a GitLabCore", THROTTLED("2Gi", "2Gi"), CONTROLLER, .after = "wait 300s",
+         .then = PVC(0, HAS("2Gi")), .actions = "wait 300s; " EXPAND_ONE(1) RECREATE},
         {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) THROTTLED("2Gi", "2Gi"), MODE(DECLARED),
          CONTROLLER, .says = "0 of 2 PVCs" HOLDS_OTHERS_TEXT},
         {"the wait for the file systems", SET(TEMPLATE("2Gi")) THROTTLED("2Gi", "2Gi") PVC(1, HAS("2Gi")),
@@ -661,7 +668,8 @@ TABLE(the_corrected_size_reaches_the_others)
          .then = FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_PVCS "wait; ", STAYS_STUCK},
         {"a retry", NO_MANIFEST AFTER_RETRY("2Gi", "2Ti", "16:00", "15:00"), ONLY("data=2Gi"),
          .actions = EXPAND_PVC(1) "wait; ", STAYS_STUCK},
-        {"resize converge recreates nothing", FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_ONE(1) "wait; ", STAYS_STUCK},
+        {"resize converge recreates nothing", FULL_POOL("2Gi", "2Ti"), .actions = EXPAND_ONE(1) "wait; ",
+         STAYS_STUCK},
         {"a recovery lowers the template", SET(TEMPLATE("2Ti")) FULL_POOL("2Gi", "2Ti") PVC(1, HAS("2Gi")),
          RECOVER, .actions = "check; " RECREATE},
         {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) FULL_POOL("2Gi", "2Ti"), MODE(DECLARED),
