@@ -7,7 +7,7 @@
 # shellcheck disable=SC2154 # top is the caller's
 build_release() { # VERSION [optimized]
     local -A commits=([0.1]=9564a75 [0.2]=fe9c10f [0.3]=309026f [0.4]=4d41afe5 [0.5]=cf1130f8 [0.6]=f31299bb [0.7]=d9fe05bc
-        [0.8]=ae79fdac [0.9]=75e01f9e [0.10]=8e2b89ba [0.11]=857945d3 [0.12]=a788ab65 [0.13]=1554d99d)
+        [0.8]=ae79fdac [0.9]=75e01f9e [0.10]=8e2b89ba [0.11]=857945d3 [0.12]=a788ab65 [0.13]=1554d99d [0.14]=1eef73d9)
     local commit=${commits[$1]} flags=(CFLAGS=-O0)
     [ -z "${2:-}" ] || flags=()
     old=$top/build/release-$commit${2:+-optimized}

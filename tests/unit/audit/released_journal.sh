@@ -96,7 +96,7 @@ correct_outage_end() {
 # Up to 0.13, a revision beside a chart's name read as Helm's.
 correct_revisions() { sed -i -E 's/(revision [0-9]+) \(/\1 of the pod template (/g' "$scratch/$1"/{operations,incidents}.csv; }
 
-for version in 0.{2..13}; do
+for version in 0.{2..14}; do
     cp -r "tests/data/golden/journal-$version" "$scratch/$version"
     correct_revisions "$version" 2>/dev/null
     [ "$version" != 0.9 ] || correct_downtime
