@@ -15,9 +15,11 @@
 #define HISTORY_PATH "path"
 #define HISTORY_FROM "from"
 #define HISTORY_TO "to"
-#define HISTORY_MORE_CHANGES "more_changes" /* number of changes beyond HISTORY_CHANGES_MAX */
-#define HISTORY_UNDO "undo"                 /* true: a rollout to an earlier revision */
-#define HISTORY_REPLICAS "replicas"         /* desired replicas; also in `down` and `up` notes */
+#define HISTORY_MORE_CHANGES "more_changes"   /* number of changes beyond HISTORY_CHANGES_MAX */
+#define HISTORY_HOOKS_ADDED "hooks_added"     /* of a NeoSet's edit: array of the names of new hooks */
+#define HISTORY_HOOKS_REMOVED "hooks_removed" /* the same for those that it no longer has */
+#define HISTORY_UNDO "undo"                   /* true: a rollout to an earlier revision */
+#define HISTORY_REPLICAS "replicas"           /* desired replicas; also in `down` and `up` notes */
 /* Equal in every journal that holds a part of the same operation, given equal kind and object. */
 #define HISTORY_IDENTITY "identity"
 /* Of neosetctl: {namespace, uid} of a Namespace that identifies the cluster, and its URL as "server". */

@@ -54,6 +54,7 @@ enum { MEMBER_BRIEF_S = 2 };
 #define MEMBER_WAITING "waiting"
 #define MEMBER_EXIT "exit" /* the last one: {code, reason, phrase, started_us, finished_us} */
 #define MEMBER_CODE "code"
+#define MEMBER_MEMORY_LIMIT "memory_limit" /* of an exit with the reason OOMKilled */
 #define MEMBER_STARTED_US "started_us"
 #define MEMBER_FINISHED_US "finished_us"
 

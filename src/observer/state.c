@@ -81,6 +81,25 @@ static void add_status(cJSON *container, const cJSON *status, bool is_init)
     add_number(last_exit, MEMBER_FINISHED_US, state_read_time(ended, "finishedAt"));
 }
 
+/* A status shows its last exit for as long as the pod lives, also after a resize has raised the limit. So an
+ * exit keeps the limit that it had when it was first seen. `known` is the container in the pod's last state.
+ */
+static void add_memory_limit(cJSON *container, const cJSON *known, const cJSON *spec, const cJSON *status)
+{
+    cJSON *last_exit = json_get(container, MEMBER_EXIT);
+    if (!str_equal(json_str(last_exit, HISTORY_REASON), "OOMKilled"))
+        return;
+    const cJSON *known_exit = json_get(known, MEMBER_EXIT);
+    if (known_exit &&
+        json_int64_or(known_exit, MEMBER_FINISHED_US, 0) == json_int64_or(last_exit, MEMBER_FINISHED_US, 0)) {
+        add_text(last_exit, MEMBER_MEMORY_LIMIT, json_str(known_exit, MEMBER_MEMORY_LIMIT));
+        return;
+    }
+    /* During a resize, the status has the limit that is in force. */
+    const cJSON *resources = json_get(status, "resources") ?: json_get(spec, "resources");
+    add_text(last_exit, MEMBER_MEMORY_LIMIT, json_str(resources, "limits", "memory"));
+}
+
 /* A change of this text tells a reader that the next exit was asked for. Most containers have none. */
 static void add_restart_size(cJSON *container, const cJSON *spec)
 {
@@ -95,7 +114,7 @@ static void add_restart_size(cJSON *container, const cJSON *spec)
     add_text(container, MEMBER_RESTART_SIZE, buf_text(&text));
 }
 
-static void add_containers(cJSON *containers, const cJSON *pod, bool is_init)
+static void add_containers(cJSON *containers, const cJSON *known, const cJSON *pod, bool is_init)
 {
     const char *default_name = kube_object_annotation(pod, "kubectl.kubernetes.io/default-container");
     const cJSON *statuses = json_get(pod, "status", is_init ? "initContainerStatuses" : "containerStatuses");
@@ -109,8 +128,10 @@ static void add_containers(cJSON *containers, const cJSON *pod, bool is_init)
         add_text(container, MEMBER_IMAGE, image);
         add_flag(container, MEMBER_INIT, is_init);
         add_restart_size(container, spec);
-        add_status(container, JSON_FIND(status, statuses, str_equal(json_str(status, "name"), name)),
-                   is_init);
+        const cJSON *status = JSON_FIND(each, statuses, str_equal(json_str(each, "name"), name));
+        add_status(container, status, is_init);
+        add_memory_limit(container, JSON_FIND(each, known, str_equal(json_str(each, MEMBER_NAME), name)),
+                         spec, status);
         if (!is_init && str_equal(name, default_name))
             cJSON_InsertItemInArray(containers, 0, container);
         else
@@ -171,8 +192,9 @@ cJSON *state_of_pod(const cJSON *pod, const cJSON *before)
              kube_object_is_deleting(pod) ? is_same && json_get(before, MEMBER_ENDED)
                                           : IS_ONE_OF(phase, "Succeeded", "Failed"));
     cJSON *containers = json_add_array(state, MEMBER_CONTAINERS);
-    add_containers(containers, pod, false);
-    add_containers(containers, pod, true);
+    const cJSON *known = is_same ? json_get(before, MEMBER_CONTAINERS) : NULL;
+    add_containers(containers, known, pod, false);
+    add_containers(containers, known, pod, true);
     return state;
 }
 

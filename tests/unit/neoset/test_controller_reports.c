@@ -703,6 +703,9 @@ static void an_edit_of_a_hook_shows_its_images(void **state)
         sql(scene, "SELECT count(*) FROM body WHERE instr(CAST(bytes AS TEXT), 'bob:Secret')"), "0");
     CLEANUP_FREE char *stored = status_text(scene, "observedSpec");
     assert_null(strstr(stored, "Secret"));
+    assert_string_equal(sql(scene, "SELECT group_concat(coalesce(detail ->> 'hooks_added', '-')) FROM entry "
+                                   "WHERE kind = 'begin' AND action = 'edit'"),
+                        "[\"beforeUpdate\"],-");
     read_journals(scene);
     EXPECT(rows(audit_list, of_kind("edit"), (const char *const[]){"changes", NULL}),
            "spec.hooks.beforeUpdate.template.spec.containers[hook].image: (none) -> tools:1",

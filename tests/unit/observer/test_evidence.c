@@ -146,12 +146,39 @@ static void a_grace_period_of_0_alone_proves_no_force(void **state)
     assert_false(is_forced(0, 30, "a", "Succeeded"));
 }
 
+static cJSON *killed_pod(const char *reason, const char *limit, const char *finished)
+{
+    return json_make(
+        "{metadata: {uid: a}, spec: {containers: [{name: db, resources: {limits: {memory: %s}}}]},"
+        " status: {containerStatuses: [{name: db, lastState: {terminated:"
+        " {exitCode: 137, reason: %s, finishedAt: %s}}}]}}",
+        limit, reason, finished);
+}
+
+static void an_oom_kill_keeps_the_memory_limit_of_its_time(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *killed = killed_pod("OOMKilled", "256Mi", "2027-01-01T10:00:00Z");
+    CLEANUP_JSON cJSON *resized = killed_pod("OOMKilled", "1Gi", "2027-01-01T10:00:00Z");
+    CLEANUP_JSON cJSON *killed_again = killed_pod("OOMKilled", "1Gi", "2027-01-01T10:05:00Z");
+    CLEANUP_JSON cJSON *crashed = killed_pod("Error", "1Gi", "2027-01-01T10:06:00Z");
+    CLEANUP_JSON cJSON *first = state_of_pod(killed, NULL);
+    assert_values(first, "a|db|137|OOMKilled|256Mi|");
+    CLEANUP_JSON cJSON *second = state_of_pod(resized, first);
+    assert_values(second, "a|db|137|OOMKilled|256Mi|");
+    CLEANUP_JSON cJSON *third = state_of_pod(killed_again, second);
+    assert_values(third, "a|db|137|OOMKilled|1Gi|");
+    CLEANUP_JSON cJSON *fourth = state_of_pod(crashed, third);
+    assert_values(fourth, "a|db|137|Error|");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(normal_events_name_the_probe_or_the_evictor),
         cmocka_unit_test(warnings_keep_known_causes_only),
         cmocka_unit_test(an_evicted_pod_names_the_resource),
+        cmocka_unit_test(an_oom_kill_keeps_the_memory_limit_of_its_time),
         cmocka_unit_test(a_grace_period_of_0_alone_proves_no_force),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

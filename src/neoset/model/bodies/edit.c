@@ -196,6 +196,20 @@ static void add_hook_images(cJSON *detail, const cJSON *before, const cJSON *aft
     }
 }
 
+/* The changed paths are those of single fields, which do not show whether a whole hook came or went. */
+static void add_hook_names(cJSON *detail, const cJSON *before, const cJSON *after)
+{
+    for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
+        const char *hook = hook_kind_text(kind);
+        bool existed = json_get(before, "hooks", hook) != NULL;
+        bool exists = json_get(after, "hooks", hook) != NULL;
+        if (existed == exists)
+            continue;
+        const char *key = exists ? HISTORY_HOOKS_ADDED : HISTORY_HOOKS_REMOVED;
+        json_append_str(json_get(detail, key) ?: json_add_array(detail, key), hook);
+    }
+}
+
 /* The recorded settings list each hook's images, but the spec has no such field. */
 static void remove_hook_images(cJSON *settings)
 {
@@ -238,6 +252,7 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
     cJSON *other = change_describe(change, old_rest, new_rest);
     if (other) {
         add_hook_images(other, before, after);
+        add_hook_names(other, before, after);
         json_add_item(details, HISTORY_KIND_SETTINGS, other);
     }
     return details;
