@@ -61,12 +61,14 @@ struct audit {
     struct judged *shared;   /* see render/report/judged.h */
     int cluster;             /* the only one that reports read, or 0 for all */
     bool skips_estimates;    /* reports read no reconstructed outage; see load/past.h */
+    bool opens_only_named;   /* audit_open() adds no further journals of neosetctl */
     bool found_nothing;      /* neosetctl's journal may have what was asked for */
 };
 
 /* Opens the files; a journal that is given twice (the same file, or an older copy) is read once, the longer
- * one. Errors: as journal_reader_open; -ERROR_FORKED when two files share an id and differ. audit is undone
- * by audit_close in any case. */
+ * one. With neosetctl.db, it also opens neosetctl-2.db and so on in the same directory. Errors: as
+ * journal_reader_open; -ERROR_FORKED when two files share an id and differ. audit is undone by audit_close in
+ * any case. */
 int audit_open(struct audit *audit, const char *const *paths, size_t count, struct error **err);
 /* Also reads a journal of neosetctl that the user did not name, unless it is open already. The ids of the
  * other journals stay as they are. After an error, audit is unchanged. */

@@ -18,9 +18,9 @@ void escape_json_text(struct buf *out, const char *text);
  * may take for a formula - its first non-blank character is one of = + - @ ＝ ＋ － ＠ TAB CR LF ' - gets a
  * leading ' unless raw. */
 void escape_csv(struct buf *out, const char *text, bool raw);
-/* Where the list separator is ";", a spreadsheet begins a cell at each ";", also between our quotes. So a
- * formula gets a leading ' there too. */
-void escape_csv_for_spreadsheet(struct buf *out, const char *text);
+/* A spreadsheet that expects a comma or a semicolon other than the file's delimiter ignores the quotes, and
+ * begins a cell after each one in the text. So this also puts a ' before a formula that follows one. */
+void escape_csv_for_spreadsheet(struct buf *out, const char *text, char delimiter);
 
 /* Columns that a terminal needs for an escaped text: wide characters count 2, combining ones 0. */
 size_t text_width(const char *text);

@@ -277,6 +277,11 @@ static bool reads_as_value(const char *text)
     return strcasecmp(text, "true") == 0 || strcasecmp(text, "false") == 0;
 }
 
+static char csv_delimiter(const struct sheet *sheet)
+{
+    return sheet->look.csv_delimiter ? sheet->look.csv_delimiter : ',';
+}
+
 /* Null is an empty cell, and an empty text is "". Numbers are not escaped as text, or a negative one would be
  * taken for a formula and get a leading '. */
 static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, const struct sheet_cell *cell)
@@ -287,7 +292,7 @@ static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, 
     if (may_be_converted && (sheet->look.csv_keeps_text ? reads_as_value : looks_like_time)(cell->text)) {
         buf_addf(out, "\"'%s\"", cell->text);
     } else if (may_be_converted && !sheet->look.csv_raw) {
-        escape_csv_for_spreadsheet(out, cell->text);
+        escape_csv_for_spreadsheet(out, cell->text, csv_delimiter(sheet));
     } else if (is_text(type, cell)) {
         escape_csv(out, cell->text, sheet->look.csv_raw);
     } else if (type == SHEET_TIME && sheet->look.csv_for_spreadsheet) {
@@ -302,12 +307,13 @@ static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, 
 static void add_csv_header(struct buf *out, const struct sheet *sheet)
 {
     /* Excel reads a file as UTF-8 only if it begins with a byte order mark. */
+    const char delimiter[] = {csv_delimiter(sheet), '\0'};
     const char *separator = sheet->look.csv_for_spreadsheet ? "\xef\xbb\xbf" : "";
     EACH (column, sheet->columns, sheet->count) {
         if (!(column->where & IN_DATA))
             continue;
         buf_addf(out, "%s\"%s\"", separator, column->name);
-        separator = ",";
+        separator = delimiter;
     }
     buf_add_text(out, "\r\n");
 }
@@ -319,7 +325,7 @@ static void add_csv_row(struct buf *out, struct sheet *sheet, const struct sheet
         if (!(sheet->columns[i].where & IN_DATA))
             continue;
         if (!is_first)
-            buf_add_char(out, ',');
+            buf_add_char(out, csv_delimiter(sheet));
         is_first = false;
         add_csv(out, sheet, sheet->columns[i].type, &cells[i]);
     }

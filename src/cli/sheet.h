@@ -38,6 +38,7 @@ struct sheet_look {
     bool csv_raw;             /* no leading ' before what a spreadsheet may take for a formula */
     bool csv_for_spreadsheet; /* a byte order mark, and times without T, fraction and zone */
     bool csv_keeps_text; /* with that, a leading ' also before a text that would become a number or a date */
+    char csv_delimiter;  /* between the cells of a row; 0 for a comma */
     /* Seconds east of UTC at a time; NULL: times are shown in UTC. */
     int64_t (*local_offset_s)(int64_t at_s);
     /* Of SHEET_CALLBACK. Returns false to stop. */

@@ -269,6 +269,11 @@ static const struct option_spec specs[] = {
     {.name = "spreadsheet",
      .help = "write CSV whose times and accents a spreadsheet reads correctly",
      .commands = SHOWN | OF(POSTMORTEM)},
+    {.name = "delimiter",
+     .value = "CHARACTER",
+     .help = "separate the cells of CSV with this; Excel in German or French needs ';'",
+     .fallback_text = "a comma",
+     .commands = SHOWN | OF(POSTMORTEM)},
     {.name = "live",
      .value = "FILE",
      .help = "this --journal was just copied from a controller that still runs; neoset-history sets this",
@@ -344,7 +349,8 @@ const struct option_program audit_program = {
     .description = "Without a local journal, a query reads the cluster's journals with kubectl and curl; "
                    "verify, tail and in-doubt need --from-cluster for that. Several journals "
                    "are merged by time, with ids shown as JOURNAL:NUMBER. Times are in UTC.\nneosetctl has "
-                   "its own journal: ~/.local/state/neoset/neosetctl.db (under $XDG_STATE_HOME if set).",
+                   "its own journal: ~/.local/state/neoset/neosetctl.db (under $XDG_STATE_HOME if set). "
+                   "neosetctl-2.db and so on are read with it.",
     .examples = examples,
     .commands = commands,
     .options = specs,

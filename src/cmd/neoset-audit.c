@@ -13,6 +13,7 @@
 #include "cmd/audit_scope.h"
 #include "ctl/shared/state_path.h"
 #include "env/file.h"
+#include "journal/neosetctl_files.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -59,6 +60,27 @@ static int64_t wall_us(void)
     return (int64_t)now.tv_sec * US_PER_S + now.tv_nsec / 1000;
 }
 
+static bool writes_csv(const struct options *options, const struct sheet_look *look)
+{
+    if (!str_equal(option_command_name(options), "postmortem"))
+        return look->format == SHEET_CSV;
+    return option_text(options, "csv") || str_equal(option_text(options, "output"), "csv");
+}
+
+static int read_delimiter(const struct options *options, struct sheet_look *look, struct error **err)
+{
+    const char *delimiter = option_text(options, "delimiter");
+    if (!delimiter)
+        return 0;
+    if (!IS_ONE_OF(delimiter, ",", ";", "tab"))
+        return error_set(err, ERROR_USAGE, "--delimiter takes ',', ';' or tab, not \"%s\"", delimiter);
+    if (!writes_csv(options, look))
+        return error_set(err, ERROR_USAGE,
+                         "--delimiter applies only to CSV: use -o csv, or --csv NAME.csv with postmortem");
+    look->csv_delimiter = *(str_equal(delimiter, "tab") ? "\t" : delimiter);
+    return 0;
+}
+
 static int look_of(const struct options *options, struct sheet_look *ret, struct error **err)
 {
     bool is_export = str_equal(option_command_name(options), "export");
@@ -80,7 +102,7 @@ static int look_of(const struct options *options, struct sheet_look *ret, struct
     if (is_for_spreadsheet && (ret->format != SHEET_CSV || ret->csv_raw))
         return error_set(err, ERROR_USAGE,
                          "--spreadsheet writes CSV with formulas escaped: omit -o and --csv-raw");
-    return 0;
+    return read_delimiter(options, ret, err);
 }
 
 /* --- the journals ----------------------------------------------------------------------------------- */
@@ -141,15 +163,13 @@ static int run_export(struct audit *audit, const struct options *options, const 
     return error_set(err, ERROR_USAGE, "export takes one of %s, not %s", names, what);
 }
 
-/* neosetctl numbers its further journals from 2. A report is still useful without them. */
+/* A report is still useful without them. */
 static void add_own_journals(struct audit *audit)
 {
-    for (int number = 1; number <= AUDIT_JOURNALS_MAX; number++) {
+    for (int number = 1; number <= JOURNAL_NEOSETCTL_FILES_MAX; number++) {
         CLEANUP_FREE char *path = state_path_neosetctl(number);
         CLEANUP_ERROR struct error *err = NULL;
-        if (!path || access(path, F_OK) != 0)
-            return;
-        if (audit_add_own_journal(audit, path, &err) < 0)
+        if (path && access(path, F_OK) == 0 && audit_add_own_journal(audit, path, &err) < 0)
             audit_say(audit, "the report lacks your own journal: %s", error_text(err));
     }
 }
@@ -399,6 +419,7 @@ static int run_command(struct audit *audit, const struct options *options, const
 
 static int open_journals(const struct options *options, struct audit *audit, struct error **err)
 {
+    audit->opens_only_named = IS_ONE_OF(option_command_name(options), "backup", "serve");
     int r = audit_options_open(options, NULL, audit, err);
     for (int i = 0; i < option_count(options, "live"); i++)
         audit_assume_live(audit, option_text_at(options, "live", i));

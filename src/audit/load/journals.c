@@ -6,10 +6,12 @@
 #include "audit/load/record.h"
 #include "journal/coverage.h"
 #include "journal/history.h"
+#include "journal/neosetctl_files.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 #include <uthash.h>
 
 void audit_say(const struct audit *audit, const char *format, ...)
@@ -287,6 +289,52 @@ const char *audit_cluster_name(const struct audit *audit, int cluster)
     return NULL;
 }
 
+static bool is_open(const struct audit *audit, const struct audit_journal *journal)
+{
+    return ANY(open, audit->journals, audit->count,
+               str_equal(open->meta->journal_id, journal->meta->journal_id));
+}
+
+/* Sets *ret to the added journal, or to NULL if that was open already. */
+static int add_unless_open(struct audit *audit, const char *path, struct audit_journal **ret,
+                           struct error **err)
+{
+    struct audit_journal journal;
+    int r = open_journal(path, &journal, err);
+    if (r < 0)
+        return r;
+    if (is_open(audit, &journal)) {
+        journal_reader_close(journal.reader);
+        *ret = NULL;
+        return 0;
+    }
+    if (audit->count == AUDIT_JOURNALS_MAX) {
+        journal_reader_close(journal.reader);
+        return error_set(err, ERROR_USAGE, "too many journals: at most %d at a time", AUDIT_JOURNALS_MAX);
+    }
+    *ret = &audit->journals[audit->count++];
+    **ret = journal;
+    return 0;
+}
+
+/* If the path is that of neosetctl's first journal, opens the others in its directory. The user did not name
+ * those, so one that cannot be read fails nothing. */
+static void add_further_neosetctl_journals(struct audit *audit, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    const char *file = slash ? slash + 1 : path;
+    if (!str_equal(file, JOURNAL_NEOSETCTL_FILE))
+        return;
+    for (int number = 2; number <= JOURNAL_NEOSETCTL_FILES_MAX; number++) {
+        CLEANUP_FREE char *name = journal_neosetctl_file(number);
+        CLEANUP_FREE char *further = xasprintf("%.*s%s", (int)(file - path), path, name);
+        CLEANUP_ERROR struct error *err = NULL;
+        struct audit_journal *added = NULL;
+        if (access(further, F_OK) == 0 && add_unless_open(audit, further, &added, &err) < 0)
+            audit_say(audit, "%s was not read: %s", further, error_text(err));
+    }
+}
+
 int journals_open(struct audit *audit, const char *const *paths, size_t count, struct error **err)
 {
     PRE(audit->count == 0);
@@ -305,6 +353,9 @@ int journals_open(struct audit *audit, const char *const *paths, size_t count, s
         if (r < 0)
             return r;
     }
+    if (!audit->opens_only_named)
+        EACH (path, paths, count)
+            add_further_neosetctl_journals(audit, *path);
     EACH_MUTABLE (journal, audit->journals, audit->count)
         number_cluster(audit, journal);
     set_prefixes(audit);
@@ -313,20 +364,12 @@ int journals_open(struct audit *audit, const char *const *paths, size_t count, s
 
 int journals_add_own(struct audit *audit, const char *path, struct error **err)
 {
-    if (audit->count == AUDIT_JOURNALS_MAX)
-        return error_set(err, ERROR_USAGE, "too many journals: at most %d at a time", AUDIT_JOURNALS_MAX);
-    struct audit_journal journal;
-    int r = open_journal(path, &journal, err);
-    if (r < 0)
+    struct audit_journal *added = NULL;
+    int r = add_unless_open(audit, path, &added, err);
+    if (r < 0 || !added)
         return r;
-    const char *id = journal.meta->journal_id;
-    if (ANY(open, audit->journals, audit->count, str_equal(open->meta->journal_id, id))) {
-        journal_reader_close(journal.reader);
-        return 0;
-    }
-    journal.is_implicit = true;
-    journal.cluster = 1;
-    audit->journals[audit->count++] = journal;
+    added->is_implicit = true;
+    added->cluster = 1;
     set_prefixes(audit);
     return 0;
 }

@@ -118,8 +118,8 @@ static void add_own_journals(struct audit *audit)
 {
     for (int number = 1; number <= JOURNALS_MAX; number++) {
         CLEANUP_FREE char *path = state_path_neosetctl(number);
-        if (!path || audit_add_own_journal(audit, path, NULL) < 0)
-            return;
+        if (path)
+            (void)audit_add_own_journal(audit, path, NULL);
     }
 }
 

@@ -9,8 +9,9 @@
 #include "ctl/shared/cluster.h"
 #include "ctl/shared/request.h"
 #include "ctl/shared/state_path.h"
+#include "journal/neosetctl_files.h"
 
-enum { JOURNALS_MAX = 100 };
+enum { JOURNALS_MAX = JOURNAL_NEOSETCTL_FILES_MAX };
 
 struct ctl_unfinished {
     int journal; /* for state_path_neosetctl() */

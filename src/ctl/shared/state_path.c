@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/shared/state_path.h"
 
+#include "journal/neosetctl_files.h"
+
 const struct option_term state_path_files[] = {
     {"/var/lib/neoset/journal.db", "the controller's journal, in its image or when it runs as root."},
     {"$XDG_STATE_HOME/neoset/journal.db", "the controller's journal when another user runs it."},
@@ -38,6 +40,6 @@ char *state_path_user(option_variable *variable, const char *file)
 
 char *state_path_neosetctl(int number)
 {
-    CLEANUP_FREE char *file = number == 1 ? xstrdup("neosetctl.db") : xasprintf("neosetctl-%d.db", number);
+    CLEANUP_FREE char *file = journal_neosetctl_file(number);
     return state_path_user(NULL, file);
 }
