@@ -88,6 +88,7 @@ struct whole_operation {
     /* From operation_judge(). */
     const char *new_image; /* of a creation, if the deleted workload before it had another */
     bool is_troubled;
+    bool was_refused;      /* a request of neosetctl, of which the API server accepted no write */
     bool is_retry;         /* that revision had never worked, so this is no rollback */
     bool is_first_half;    /* an undo before its rollout, or an orphan delete before its recreation */
     bool is_transfer_part; /* another operation stands for its adoption or resize; see judge/transfers.h */

@@ -103,6 +103,8 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
         return;
     CLEANUP_FREE char *changes = phrase_changes(operation), *version = phrase_version(operation);
     CLEANUP_FREE char *sizes = change_sizes(operation);
+    const char *size = NULL;
+    CLEANUP_FREE char *claim = change_find_resized_claim(operation, &size);
     const cJSON *image = change_find_image(operation);
     struct action *action = APPEND(
         incidents->actions, incidents->action_count,
@@ -110,6 +112,7 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
                                  operation_edit_us(operation), record->ended_us},
                         .kind = keep(incidents, phrase_kind(operation)),
                         .changes = keep(incidents, changes),
+                        .brief = brief_of_operation(operation, &incidents->notes.arena),
                         .cause = keep(incidents, operation->cause),
                         .actor = keep(incidents, operation->actor),
                         .user = keep(incidents, operation->user),
@@ -122,6 +125,8 @@ void actions_add_operation(struct incidents *incidents, const struct whole_opera
                         .old_image = keep(incidents, json_str(image, HISTORY_FROM)),
                         .new_image = keep(incidents, json_str(image, HISTORY_TO)),
                         .sizes = keep(incidents, sizes),
+                        .claim = keep(incidents, claim),
+                        .size = keep(incidents, size),
                         .field_count = change_count_fields(operation),
                         .is_edit = operation->is_edit,
                         .lacks_start = operation->observed.lacks_start,

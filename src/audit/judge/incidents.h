@@ -5,6 +5,7 @@
  * deploy/docs/reference/postmortem.md has the rules. */
 #pragma once
 
+#include "audit/join/brief.h"
 #include "audit/join/change.h"
 #include "audit/join/faults.h"
 #include "audit/join/members/downtime.h"
@@ -84,18 +85,20 @@ struct transfer {
 struct action {
     struct workload_time time;
     const char *kind, *changes, *version; /* see phrase_kind(), phrase_changes() and phrase_version() */
+    struct brief_change brief;
     const char *cause, *actor, *user;
     const char *release, *from_release, *chart;
     const char *from, *to;             /* of its record: images, or numbers of replicas */
     const char *old_image, *new_image; /* if it changed an image */
     const char *sizes;                 /* of a resize: "data 1Gi → 2Gi" */
-    int field_count;                   /* that it changed */
-    bool is_edit, lacks_start;         /* as in operation */
-    bool is_undo_command;              /* `neosetctl undo` */
-    bool is_rolled_back;               /* by the next release */
-    bool is_retry;                     /* it returns to an earlier revision, but is no rollback */
-    const char *outcome;               /* NULL for a mere edit, and while it is open */
-    bool has_completed_unseen;         /* in a gap; it has no outcome then */
+    const char *claim, *size;  /* of an edit: the first claim template that it resized, and its size */
+    int field_count;           /* that it changed */
+    bool is_edit, lacks_start; /* as in operation */
+    bool is_undo_command;      /* `neosetctl undo` */
+    bool is_rolled_back;       /* by the next release */
+    bool is_retry;             /* it returns to an earlier revision, but is no rollback */
+    const char *outcome;       /* NULL for a mere edit, and while it is open */
+    bool has_completed_unseen; /* in a gap; it has no outcome then */
     bool is_repair, is_release, is_undo, is_creation;
     bool is_partial;              /* one of the operations for a GitLabCore's edit, or one attempt of them */
     bool is_deletion, keeps_pods; /* the latter of an orphan delete, and of the recreation after it */

@@ -67,17 +67,34 @@ static bool has_states(const struct incidents *incidents, const struct action *r
     return !release->is_found && !older_applies(incidents, &start);
 }
 
-/* For a revision whose first rollout was not recorded. Example: it crashed in a StatefulSet, and is tried
- * again after an adoption. */
-static bool has_only_failed(const struct workload *workload, const char *revision)
+/* Whether pods ran the revision before this time, and it worked: one of them served for a while, or one was
+ * Ready and none failed. */
+static bool had_worked_in(const struct workload *workload, const char *revision, int64_t until_us)
 {
-    if (any_pod_has_served(workload, revision, INT64_MAX))
-        return false;
+    bool was_ready = false, has_failed = false;
     EACH (member, workload->members, workload->member_count)
-        for (const struct noted_state *state = member->items; state; state = state_next(state))
-            if (str_equal(state->revision, revision) && state_has_failure(state))
-                return true;
-    return false;
+        for (const struct noted_state *state = states_at(member, until_us); state; state = state->previous)
+            if (str_equal(state->revision, revision)) {
+                was_ready |= state->is_ready;
+                has_failed |= state_has_failure(state);
+            }
+    return has_failed ? any_pod_has_served(workload, revision, until_us) : was_ready;
+}
+
+/* For a revision whose first rollout is in no journal, only its pods can show that it had worked. Those can
+ * have belonged to the workload's namesake, before an adoption. Example: a release crashes, the journal is
+ * lost, and the release is tried again. No pod is known to have served on it, so that is no rollback. */
+static bool is_known_to_have_served(const struct incidents *incidents, const struct action *undo)
+{
+    /* 0.9 named no revisions, so they are named after the pods. Without a name, the pods had never left it.
+     */
+    if (!undo->revision)
+        return true;
+    const struct workload *workload = workload_of(incidents, undo);
+    if (had_worked_in(workload, undo->revision, undo->time.since_us))
+        return true;
+    const struct workload *former = members_find_namesake(&incidents->members, workload);
+    return former && had_worked_in(former, undo->revision, undo->time.since_us);
 }
 
 /* Example: v2 crashes, and is rolled back to v1. When CI deploys v2 again, Kubernetes reuses its revision
@@ -88,7 +105,7 @@ static bool is_rollback(const struct incidents *incidents, const struct action *
         return true;
     const struct action *restored = rollbacks_find_restored(incidents, undo);
     if (!restored)
-        return !has_states(incidents, undo) || !has_only_failed(workload_of(incidents, undo), undo->revision);
+        return !has_states(incidents, undo) || is_known_to_have_served(incidents, undo);
     if (!has_states(incidents, restored))
         return had_worked_by_its_record(restored);
     if (restored->is_rolled_back)

@@ -37,6 +37,7 @@ static void read_containers(struct member_notes *members, const cJSON *list, str
                                       .exit_code = (int)json_int64_or(last, MEMBER_CODE, NOT_KNOWN),
                                       .exit_reason = keep(members, last, HISTORY_REASON),
                                       .exit_phrase = keep(members, last, MEMBER_PHRASE),
+                                      .memory_limit = keep(members, last, MEMBER_MEMORY_LIMIT),
                                       .started_us = json_int64_or(last, MEMBER_STARTED_US, 0),
                                       .finished_us = json_int64_or(last, MEMBER_FINISHED_US, 0)};
     }

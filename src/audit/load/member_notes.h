@@ -23,6 +23,7 @@ struct member_container {
     int restarts;
     int exit_code; /* of the last exit, or NOT_KNOWN */
     const char *exit_reason, *exit_phrase;
+    const char *memory_limit; /* at that exit, if it was an OOM kill; else NULL */
     int64_t started_us, finished_us;
 
     /* From members_find_changes(). */

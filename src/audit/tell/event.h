@@ -83,6 +83,7 @@ struct event {
     enum event_severity severity;
     bool awaits_scale_down; /* a deleted PVC whose own operation has no actor */
     bool is_of_eviction;    /* how one that waited for a hook went on */
+    bool changed_nothing;   /* a user's request that the API server refused */
     bool ends_in_place;     /* a pod's recreation, after its rollout had updated the one before in place */
     int64_t at_us;
     int64_t until_us; /* of a state that lasted, so that a report on a later time shows it; else 0 */

@@ -74,36 +74,65 @@ static const char *observation_remark(const struct action *action)
 
 enum wording { WORDING_PROSE, WORDING_SHORT };
 
-static char *release_change_text(const struct action *action, enum wording wording)
+/* All changed fields, unless only an image changed. */
+static char *release_change_text(const struct action *action)
 {
-    if (!action->new_image || (action->field_count > 1 && wording == WORDING_PROSE))
+    if (!action->new_image || action->field_count > 1)
         return xstrdup(action->changes);
-    if (wording == WORDING_PROSE)
-        return phrase_image_change(action->old_image, action->new_image);
-    CLEANUP_FREE char *images = short_image_change(action->old_image ?: action->new_image, action->new_image);
-    return action->field_count > 1 ? xasprintf("image %s, in a change of %s", images, action->changes)
-                                   : xasprintf("image %s", images);
+    return phrase_image_change(action->old_image, action->new_image);
 }
 
-/* `kubectl rollout restart` only changes an annotation, which would read as a puzzling release. A second try
- * returns to an earlier revision too, but is no rollback. */
+/* A second try returns to an earlier revision too, but is no rollback. */
+static bool is_rollback(const struct action *action)
+{
+    return action->is_undo || (str_equal(action->kind, HISTORY_KIND_UNDO) && !action->is_retry);
+}
+
+static const char *release_verb(const struct action *action)
+{
+    if (is_rollback(action))
+        return "rolled back";
+    return action->is_retry ? "deployed again:" : "deployed";
+}
+
+/* `kubectl rollout restart` only changes an annotation, which would read as a puzzling release. */
+static bool is_restart(const struct action *action)
+{
+    return !is_rollback(action) && action->field_count == 1 && strstr(action->changes, NEOSET_RESTARTED_AT);
+}
+
 static char *release_predicate(const struct action *action, enum wording wording)
 {
     const char *name = owner_name(action->time.owner);
-    bool is_rollback = action->is_undo || (str_equal(action->kind, HISTORY_KIND_UNDO) && !action->is_retry);
-    CLEANUP_FREE char *what = release_change_text(action, wording);
-    bool begins_with_image = action->new_image && (action->field_count == 1 || wording == WORDING_SHORT);
-    if (!is_rollback && action->field_count == 1 && strstr(what, NEOSET_RESTARTED_AT))
+    if (is_restart(action))
         return xasprintf("requested a restart of %s", name);
+    const struct brief_change *brief = &action->brief;
+    CLEANUP_FREE char *prose = release_change_text(action);
+    const char *what = wording == WORDING_SHORT ? brief->images ?: brief->fields ?: prose : prose;
+    bool begins_with_image = action->new_image && (action->field_count == 1 || wording == WORDING_SHORT);
+    bool begins_with_field = !begins_with_image && action->field_count > 0;
     struct buf text = BUF_INIT(SIZE_MAX);
-    buf_addf(&text, "%s %s%s", is_rollback ? "rolled back" : "deployed",
-             !is_rollback && !begins_with_image && action->field_count > 0 ? "a change of " : "",
-             text_or(what, name));
+    buf_addf(&text, "%s %s%s", release_verb(action),
+             begins_with_field && !is_rollback(action) ? "a change of " : "", text_or(what, name));
     if (action->chart)
         buf_addf(&text, " (chart %s)", action->chart);
     if (action->is_found)
         buf_add_text(&text, observation_remark(action));
+    if (wording == WORDING_SHORT && brief->images && brief->fields)
+        buf_addf(&text, ", and changed %s", brief->fields);
     return buf_take(&text);
+}
+
+/* For an edit outside the pod template. */
+static char *settings_predicate(const struct action *action, enum wording wording)
+{
+    const struct brief_change *brief = &action->brief;
+    if (wording == WORDING_SHORT && brief->hooks && brief->fields)
+        return xasprintf("%s, and changed %s", brief->hooks, brief->fields);
+    if (wording == WORDING_SHORT && brief->hooks)
+        return xstrdup(brief->hooks);
+    const char *fields = wording == WORDING_SHORT ? brief->fields ?: action->changes : action->changes;
+    return xasprintf("changed %s", text_or(fields, owner_name(action->time.owner)));
 }
 
 /* A resize recreates a StatefulSet without touching its pods. "Created" would suggest a new workload. */
@@ -137,9 +166,10 @@ static char *action_predicate(const struct action *action, enum wording wording)
     if (action->is_edit && action->sizes && action->field_count == 1)
         return xasprintf("changed the claim template %s", action->sizes);
     if (action->is_edit)
-        return xasprintf("changed %s", text_or(action->changes, name));
+        return settings_predicate(action, wording);
     CLEANUP_FREE char *noun = phrase_subject_of(kind, false, NULL);
-    const char *changes = action->sizes ?: action->changes;
+    const char *fields = wording == WORDING_SHORT ? action->brief.fields ?: action->changes : action->changes;
+    const char *changes = action->sizes ?: fields;
     return *changes ? xasprintf("requested the %s (%s)", noun, changes) : xasprintf("requested the %s", noun);
 }
 
@@ -169,13 +199,23 @@ char *action_who(const struct action *action)
     return xstrdup(action->user ?: actor ?: "an unknown client");
 }
 
+static void add_predicate(struct buf *text, const struct action *action, enum wording wording)
+{
+    CLEANUP_FREE char *whole = action_predicate(action, wording);
+    CLEANUP_FREE char *predicate = shorten_paths(whole);
+    buf_addf(text, "%s%s", text->length > 0 ? ", and " : "", predicate);
+}
+
+/* A new image is what a reader looks for, so it comes first. */
 static char *join_predicates(const struct action *actions, size_t count, enum wording wording)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < count; i++) {
-        CLEANUP_FREE char *whole = action_predicate(&actions[i], wording), *predicate = shorten_paths(whole);
-        buf_addf(&text, "%s%s", i > 0 ? ", and " : "", predicate);
-    }
+    EACH (action, actions, count)
+        if (action->new_image)
+            add_predicate(&text, action, wording);
+    EACH (action, actions, count)
+        if (!action->new_image)
+            add_predicate(&text, action, wording);
     return buf_take(&text);
 }
 

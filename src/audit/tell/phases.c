@@ -7,6 +7,7 @@
 #include "kube/kubelet_reason.h"
 
 enum { FACTS_MAX = 6, REASONS_MAX = 7 };
+#define RECREATED_BY_ROLLOUT "recreated by the rollout"
 
 static const struct {
     const char *name, *words;
@@ -182,7 +183,9 @@ char *exit_text(const struct member_container *container)
     if (container->exit_code != NOT_KNOWN)
         buf_addf(&text, " with code %d", container->exit_code);
     const char *reason = container->exit_reason;
-    if (reason && !IS_ONE_OF(reason, "Error", "Completed"))
+    if (reason && container->memory_limit)
+        buf_addf(&text, " (%s, memory limit %s)", reason, container->memory_limit);
+    else if (reason && !IS_ONE_OF(reason, "Error", "Completed"))
         buf_addf(&text, " (%s)", reason);
     if (container->exit_phrase)
         buf_addf(&text, ", reporting %s", container->exit_phrase);
@@ -272,14 +275,14 @@ static char *disruption_text(const struct members *members, const struct noted_s
 static char *deletion_text(const struct down_part *part)
 {
     const struct noted_state *old = part->first->previous;
+    if (down_part_is_first(part) && down_is_update(part->down))
+        return xstrdup(RECREATED_BY_ROLLOUT);
     struct buf text = BUF_INIT(SIZE_MAX);
     buf_add_text(&text, "deleted");
     if (old->deleter)
         buf_addf(&text, " by the %s", old->deleter);
-    if (down_part_is_first(part)) {
-        buf_add_text(&text, down_is_update(part->down) ? " during a rollout" : "");
+    if (down_part_is_first(part))
         return buf_take(&text);
-    }
     buf_add_text(&text, " while down");
     const struct noted_state *next = part->first;
     while (next && (!next->uid || str_equal(next->uid, old->uid)))
@@ -289,13 +292,35 @@ static char *deletion_text(const struct down_part *part)
     return buf_take(&text);
 }
 
+/* The first container that has another image in `now` than in `old`, or NULL. */
+static const struct member_container *find_new_image(const struct noted_state *old,
+                                                     const struct noted_state *now)
+{
+    EACH (container, now->containers, now->container_count) {
+        const struct member_container *before = state_find_container(old, container->name);
+        if (before && !str_equal(before->image, container->image))
+            return container;
+    }
+    return NULL;
+}
+
+/* A reader takes an update for one of the pod's main container, so any other container is named. */
+static char *in_place_text(const struct noted_state *old, const struct noted_state *now, const char *remark)
+{
+    const struct member_container *updated = find_new_image(old, now);
+    if (updated && updated != now->containers)
+        return xasprintf("container %s updated in place%s", updated->name, remark);
+    return xasprintf("updated in place%s", remark);
+}
+
 /* For a pod that had served, and was not deleted. */
 static char *loss_text(const struct member_down *down)
 {
     const struct member_container *failed = state_find_failure(down->first);
     if (down_is_update(down) && down->successor)
-        return xstrdup(str_equal(down->successor->uid, down->left->uid) ? "updated in place"
-                                                                        : "recreated for an update");
+        return str_equal(down->successor->uid, down->left->uid)
+                   ? in_place_text(down->left, down->successor, "")
+                   : xstrdup(RECREATED_BY_ROLLOUT);
     if (down->first->is_gated)
         return xstrdup("taken out of service by the NeoSet controller");
     return failed ? exit_text(failed) : xstrdup("stopped being Ready");
@@ -320,7 +345,7 @@ char *down_part_start_text(const struct members *members, const struct down_part
         return xstrdup("started");
     bool is_same = str_equal(old->uid, state->uid);
     if (!is_first && is_same && !state->is_terminating)
-        return xstrdup("updated in place while down");
+        return in_place_text(old, state, " while down");
     char *disruption = is_same ? disruption_text(members, state) : NULL;
     if (disruption)
         return disruption;
@@ -358,9 +383,14 @@ char *down_part_end_text(const struct down_part *part)
     struct buf text = BUF_INIT(SIZE_MAX);
     bool is_same = str_equal(old->uid, now->uid);
     buf_add_text(&text, is_same ? "Ready: the same pod" : "Ready: a new pod");
-    CLEANUP_FREE char *image = phrase_image(state_image(now));
-    if (!str_equal(state_image(old), state_image(now)))
+    const struct member_container *updated = find_new_image(old, now);
+    bool has_new_main_image = !str_equal(state_image(old), state_image(now));
+    CLEANUP_FREE char *image =
+        phrase_image(updated && !has_new_main_image ? updated->image : state_image(now));
+    if (has_new_main_image)
         buf_addf(&text, ", with %s", image);
+    else if (updated)
+        buf_addf(&text, ", with %s in container %s", image, updated->name);
     else if (!str_equal(old->revision, now->revision))
         buf_add_text(&text, ", with a changed template");
     if (is_same && now->ip_changes > old->ip_changes)

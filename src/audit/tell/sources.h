@@ -17,6 +17,8 @@
 void events_add_edit(struct events *events, const struct whole_operation *operation, int64_t at_us);
 /* Its start and its end. */
 void events_add_operation(struct events *events, const struct whole_operation *operation);
+/* The only event of an operation with was_refused. */
+void events_add_refused_request(struct events *events, const struct whole_operation *request);
 void events_add_wait(struct events *events, const struct whole_operation *operation,
                      const struct activity *wait);
 void events_add_hook(struct events *events, const struct hook_attempt *attempt);

@@ -96,11 +96,23 @@ correct_outage_end() {
 # Up to 0.13, a revision beside a chart's name read as Helm's.
 correct_revisions() { sed -i -E 's/(revision [0-9]+) \(/\1 of the pod template (/g' "$scratch/$1"/{operations,incidents}.csv; }
 
+# Up to 0.14, a pod that a rollout replaced read as an accident.
+correct_recreations() {
+    sed -i -E 's/deleted( by the StatefulSet controller)? during a rollout|recreated for an update/recreated by the rollout/' "$scratch/$1/phases.csv"
+}
+
+# 0.14 listed each field of a hook in the words for a change. The table `operations` still does.
+correct_hooks() {
+    sed -i -E 's/changed spec\.hooks\.beforeUpdate\.[^"]*"/changed the hook beforeUpdate"/' "$scratch/0.14/incidents.csv"
+}
+
 for version in 0.{2..14}; do
     cp -r "tests/data/golden/journal-$version" "$scratch/$version"
     correct_revisions "$version" 2>/dev/null
+    correct_recreations "$version" 2>/dev/null
     [ "$version" != 0.9 ] || correct_downtime
     [ "$version" != 0.9 ] || correct_response
+    [ "$version" != 0.14 ] || correct_hooks
     [ "$version" != 0.4 ] || correct_lost_node
     [ "$version" != 0.10 ] || correct_incident_end
     [ "$version" != 0.10 ] || correct_outage_end

@@ -39,6 +39,12 @@ mkdir old.csv && "$audit" postmortem --for neo/db --journal in-place.db --csv ol
 check "so has one whose name ends in .csv" cmp sheet.csv old.csv/summary.csv
 is_like "a missing directory is an error" "*cannot create none/a.csv*" \
     "$("$audit" postmortem --for neo/db --journal in-place.db --csv none/a.csv 2>&1)"
+"$audit" postmortem --for neo/db --journal in-place.db --csv german.csv --delimiter ';' >/dev/null
+is "--delimiter separates the same cells" "$(ask 'SELECT * FROM sheet')" \
+    "$(sqlite3 :memory: '.mode csv' '.separator ;' '.import german.csv sheet' '.mode list' '.separator |' 'SELECT * FROM sheet')"
+is_like "also in an export" $'"begun"\t"ended"\t*' "$("$audit" export incidents --journal in-place.db --delimiter tab 2>/dev/null | head -n 1)"
+is_like "it takes no other text" "*takes ',', ';' or tab*" "$("$audit" export --journal in-place.db --delimiter '"' 2>&1)"
+is_like "and needs CSV" "*applies only to CSV*" "$("$audit" postmortem -A --journal in-place.db --delimiter ';' 2>&1)"
 TZ=JST-9 write --for neo/db --journal in-place.db --local
 is "--local names its zone" "2027-01-03 04:33:27" "$(ask 'SELECT when_local FROM sheet WHERE seconds_down = 12')"
 
@@ -70,6 +76,9 @@ is "a resize, an adoption and its undo are one row each" "people|created Statefu
 neosetctl|recreated StatefulSet db over its pods, to resize their volumes: data 1Gi -> 2Gi
 neosetctl|adopted StatefulSet db as a NeoSet
 neosetctl|turned NeoSet db into a StatefulSet (adopt --undo)" "$(changes)"
+is "each says how it ended" "completed: 2 of 2 PVCs have 2Gi
+completed
+completed" "$(ask "SELECT how_it_ended FROM sheet WHERE kind = 'change' AND who = 'neosetctl'")"
 write --for neo/db --journal transfers.db --journal transfers-neosetctl.db
 is "also with the user's journal" "people|created StatefulSet db
 admin|requested the resize (data 1Gi -> 2Gi), and requested the apply
@@ -84,9 +93,16 @@ is_like "and in list" "*adopt --undo: NeoSet db -> StatefulSet db*adopt: Statefu
 is "in a pipe, with a limit, and whole as data" "ID 68 28 24 4, ID 68 28 24, 8" \
     "$(list | cut -d ' ' -f 1 | xargs), $(list --limit 3 | cut -d ' ' -f 1 | xargs), $(list -o jsonl | wc -l)"
 
-events() { ask "SELECT what_happened || where_the_time_went FROM sheet WHERE kind = 'event' AND what_happened LIKE '%eviction%'"; }
+mkdir own && cp neosetctl.db own && cp transfers-neosetctl.db own/neosetctl-3.db && echo damaged >own/neosetctl-2.db
+own() { "$audit" list -o name "$@" 2>errors; }
+is "neosetctl's first journal brings its others" "$(own --journal neosetctl.db --journal transfers-neosetctl.db)" "$(own --journal own/neosetctl.db)"
+check "and names one that cannot be read" grep -q 'neosetctl-2.db was not read' errors
+is "one that is named too is read once" "$(own --journal own/neosetctl.db)" "$(own --journal own/neosetctl.db --journal own/neosetctl-3.db)"
+check "a backup is of the first alone" "$audit" backup own-copy.db --journal own/neosetctl.db
+
+events() { ask "SELECT what_happened || where_the_time_went FROM sheet WHERE kind = 'event' AND what_happened || where_the_time_went LIKE '%eviction%'"; }
 write -A --journal eviction.db
-is "an eviction has its hook, its wait and its switchover" "The primary moved from db-0 to db-1, with 0ms without a primary. \
+is "an eviction has its hook, its wait and its switchover" "The primary moved from db-0 to db-1, with 0ms without a primary\
 The beforeUpdate hook for the eviction of db-0 was running
 The beforeUpdate hook for the eviction of db-0 succeeded after 1.5s. The eviction had waited for 1.6s" "$(events)"
 is_like "also in show" "*db-0: waited 1.6s for its beforeUpdate hook, which succeeded; evicted*Primary*db-0 -> db-1*" \
@@ -141,6 +157,7 @@ is_like "--csv - makes no directory" "*cannot write to standard output*" "$("$au
 
 write -n flapping --journal ordinary-0.10.db
 check "the page folds a flapping pod's outages" grep -q ' × stopped being Ready' page.md
+is_like "the incident says that it joins them" "Incident of * separate failures: db *" "$(ask "SELECT what_happened FROM sheet WHERE kind = 'incident'")"
 is "the sheet has each" "$("$audit" export outages -n flapping --journal ordinary-0.10.db -o name 2>/dev/null | wc -l)" \
     "$(ask "SELECT count(*) FROM sheet WHERE kind = 'outage'")"
 
@@ -149,6 +166,8 @@ is "several kinds of workload" "GitLabCore/gitlab NeoSet/cache NeoSet/db Statefu
     "$(ask "SELECT DISTINCT workload FROM sheet WHERE kind = 'outage' ORDER BY 1" | xargs)"
 is "a crash that follows an update" "updated in place; then container db exited with code 3, 2 times" \
     "$(ask "SELECT what_happened FROM sheet WHERE when_utc = '2027-01-08 14:09:36' AND kind = 'outage'")"
+is "a pod that a rollout replaces" "recreated by the rollout" \
+    "$(ask "SELECT what_happened FROM sheet WHERE workload = 'StatefulSet/log' AND kind = 'outage' LIMIT 1" | cut -d ';' -f 1)"
 is "a component" "Deployment gitlab-webservice had no Ready replica for at least 7.7s|7|at_least|recovered" \
     "$(ask "SELECT what_happened, seconds_down, bound, how_it_ended FROM sheet WHERE kind = 'outage' AND namespace = 'gitlab'")"
 is_like "an edit is not named after its hooks" "requested the install (*9.8.4)" \
@@ -169,6 +188,11 @@ for name in 'x;=1+1' 'x; @a' 'x;\"=1'; do
     write --for neo/db --journal named.db
     is_like "$name is no formula where ; separates cells" "x;'*" "$(ask "SELECT who FROM sheet WHERE kind = 'change' LIMIT 1")"
 done
+
+cp in-place.db named.db
+change named.db "UPDATE entry SET detail = replace(detail, '\"actor\":\"helm\"', '\"actor\":\"x,=1\"')"
+write --for neo/db --journal named.db --delimiter ';'
+check "nor is x,=1 where a comma does" grep -qF "\"x,'=1\"" sheet.csv
 
 # The controller records StatefulSets from the time of its last entry on.
 add_note() { # JOURNAL ACTION DETAIL [OBJECT NAMESPACE NAME], as SQL

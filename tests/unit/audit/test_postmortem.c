@@ -2329,6 +2329,140 @@ static void a_rollout_is_named_by_the_image_that_it_changes(void **state)
     EXPECT(markdown(*state, whole_set), "The rollout of exporter:2 began");
 }
 
+static void edit_with(struct history *history, const char *kind, const char *text)
+{
+    CLEANUP_FREE char *detail = json_at(history, text);
+    history_end(history, history_begin(history, kind, "db", detail), "completed", NULL);
+}
+
+#define IMAGE_FIELD(container, from, to)                                                                     \
+    "{'path':'spec.template.spec.containers[" container "].image','from':'" from "','to':'" to "'}"
+#define HOOK_FIELDS(hook)                                                                                    \
+    "{'path':'spec.hooks." hook ".command'},{'path':'spec.hooks." hook ".fromContainer'}"
+
+static void the_sheet_has_the_image_first_and_the_hooks_by_name(void **state)
+{
+    edit_with(*state, "edit",
+              "{'actor':'helm','hooks_added':['beforeUpdate','afterUpdate'],'changes':[" HOOK_FIELDS(
+                  "beforeUpdate") "," HOOK_FIELDS("afterUpdate") "]}");
+    edit_with(*state, "rollout",
+              "{'actor':'helm','from':'db:1','to':'db:2','changes':[" IMAGE_FIELD("db", "db:1", "db:2") "]}");
+    pass(*state, 10);
+    edit_with(*state, "edit",
+              "{'actor':'helm','hooks_removed':['afterUpdate'],'changes':[" HOOK_FIELDS(
+                  "beforeUpdate") "," HOOK_FIELDS("afterUpdate") "]}");
+    EXPECT(sheet(*state, whole_set),
+           "\"deployed image 1 -> 2, and added the hooks beforeUpdate and afterUpdate\"",
+           "\"removed the hook afterUpdate, and changed the hook beforeUpdate\"", "!fromContainer");
+    EXPECT(markdown(*state, whole_set), "spec.hooks.afterUpdate.fromContainer");
+}
+
+static void the_sheet_reduces_many_fields_to_their_topics(void **state)
+{
+    edit_with(
+        *state, "rollout",
+        "{'from':'db:1','to':'db:2','changes':[{'path':'spec.template.spec.containers[db].env[A]'},"
+        "{'path':'spec.template.spec.containers[db].env[B]'},{'path':'spec.template.spec.volumes[a]'},"
+        "{'path':'spec.template.metadata.labels.a'},{'path':'spec.template.spec.tolerations'}," IMAGE_FIELD(
+            "db", "db:1", "db:2") "," IMAGE_FIELD("metrics", "exporter:5", "exporter:6") "]}");
+    EXPECT(sheet(*state, whole_set),
+           "\"deployed image 1 -> 2, and image 5 -> 6 of container metrics, and changed "
+           "env, volumes, labels and more\"");
+}
+
+static void the_rest_of_a_long_cell_follows_the_seconds(void **state)
+{
+    edit_with(*state, "rollout",
+              "{'actor':'helm','from':'db:1','to':'db:2','cause':'Upgrade for the advisory, which the vendor "
+              "published last week and which concerns every earlier version','changes':[" IMAGE_FIELD(
+                  "db", "db:1", "db:2") "]}");
+    EXPECT(sheet(*state, whole_set),
+           "\"deployed image 1 -> 2\",\"helm\",,,\"Change cause: Upgrade for the advisory",
+           "every earlier version\",\"completed\"");
+}
+
+#define WITH_EXPORTER(revision, image)                                                                       \
+    "'uid':'a','node':'n','revision':'" revision "','containers':[{'name':'db','image':'db:1'},"             \
+    "{'name':'metrics','image':'" image "'}]"
+
+static void the_update_of_a_second_container_names_it(void **state)
+{
+    notice(*state, "workload", "NeoSet", "\"uid\":\"w\",\"replicas\":1,\"found\":true");
+    observe(*state, "member", WITH_EXPORTER("db-a", "exporter:5") READY ",'found':true", 100);
+    edit_with(
+        *state, "rollout",
+        "{'from':'db-a','to':'db-b','changes':[" IMAGE_FIELD("metrics", "exporter:5", "exporter:6") "]}");
+    observe(*state, "member", WITH_EXPORTER("db-b", "exporter:6"), 5);
+    observe(*state, "member", WITH_EXPORTER("db-b", "exporter:6") READY, 100);
+    EXPECT(sheet(*state, whole_set), "\"deployed image 5 -> 6 of container metrics\"",
+           "\"container metrics updated in place\"", "the same pod, with exporter:6 in container metrics\"");
+}
+
+static void an_outage_with_two_failures_has_both_and_the_memory_limit(void **state)
+{
+    serve_one_pod(*state);
+    observe(
+        *state, "member",
+        RUNS("a", "db:1", ",'exit':{'code':137,'reason':'OOMKilled','memory_limit':'1Gi','finished_us':@0}"),
+        5);
+    observe(*state, "member", RUNS("a", "db:1", ",'restarts':1,'exit':{'code':1,'finished_us':@0}"), 5);
+    observe(*state, "member", RUNS("a", "db:1", ",'restarts':2") READY, 60);
+    EXPECT(
+        sheet(*state, whole_set),
+        "\"several failures in one outage: container db exited with code 137 (OOMKilled, memory limit 1Gi)",
+        "container db exited with code 1\"", "\"Incident: ");
+}
+
+static void an_undo_without_a_rollout_says_how_it_ended(void **state)
+{
+    edit_with(*state, "undo", "{'undo':true,'changes':[" IMAGE_FIELD("db", "db:2", "db:1") "]}");
+    EXPECT(sheet(*state, whole_set), "\"rolled back image 2 -> 1\"",
+           "\"the template was restored, and no rollout followed\"");
+}
+
+static void a_resize_says_how_many_pvcs_have_its_size(void **state)
+{
+    notice(*state, "workload", "NeoSet", "\"uid\":\"w\",\"replicas\":1,\"found\":true");
+    observe(*state, "member", RUNS("a", "db:1", "") READY DISK("1Gi"), 100);
+    edit_with(*state, "edit",
+              "{'changes':[{'path':'spec.volumeClaimTemplates[data].spec.resources.requests.storage',"
+              "'from':'1Gi','to':'2Gi'}]}");
+    EXPECT(sheet(*state, whole_set), ",\"0 of 1 PVC have 2Gi\"");
+}
+
+/* A user's request through neosetctl or Bridge, which fails at its last write. */
+static void fail_request(struct history *history, bool has_written)
+{
+    pass(history, 0);
+    journal_fixture_stop(&history->fixture);
+    history->fixture.options.identity = "reader@laptop";
+    journal_fixture_open(&history->fixture);
+    int64_t request =
+        history_begin(history, "settings", "db", "{\"from\":\"1\",\"to\":\"2\",\"actor\":\"reader\"}");
+    if (has_written)
+        history_answer(history, JOURNAL_APPLIED, request,
+                       history_intent(history, request, "patch", "db-1", "edit"), 1, 200, NULL);
+    history_answer(history, JOURNAL_REJECTED, request,
+                   history_intent(history, request, "patch", "db-0", "edit"), 1, 403, "forbidden");
+    history_end(history, request, "failed", "you may not patch it");
+}
+
+static void a_refused_request_is_only_a_row_of_the_chronology(void **state)
+{
+    fail_request(*state, false);
+    EXPECT(sheet(*state, whole_set), "No incident", "!Incident:", "!refused", "!may not");
+    EXPECT(
+        markdown(*state, whole_set), "!had a problem", "!ended in failure",
+        "The API server refused a request for NeoSet db (1 → 2), so nothing changed. you may not patch it");
+}
+
+static void a_request_that_failed_halfway_is_an_incident(void **state)
+{
+    fail_request(*state, true);
+    EXPECT(sheet(*state, whole_set), "Incident:", "may not");
+    EXPECT(markdown(*state, whole_set), "had a problem", "ended in failure", "!nothing changed");
+}
+
 static void a_brief_full_outage_does_not_hide_a_long_partial_one(void **state)
 {
     struct history *history = *state;
@@ -2636,6 +2770,15 @@ int main(void)
         TEST(a_long_table_keeps_its_ends_and_its_longest_row),
         TEST(a_deleted_pod_is_not_given_the_trouble_of_the_new_one),
         TEST(a_rollout_is_named_by_the_image_that_it_changes),
+        TEST(the_sheet_has_the_image_first_and_the_hooks_by_name),
+        TEST(the_sheet_reduces_many_fields_to_their_topics),
+        TEST(the_rest_of_a_long_cell_follows_the_seconds),
+        TEST(the_update_of_a_second_container_names_it),
+        TEST(an_outage_with_two_failures_has_both_and_the_memory_limit),
+        TEST(an_undo_without_a_rollout_says_how_it_ended),
+        TEST(a_resize_says_how_many_pvcs_have_its_size),
+        TEST(a_refused_request_is_only_a_row_of_the_chronology),
+        TEST(a_request_that_failed_halfway_is_an_incident),
         TEST(a_brief_full_outage_does_not_hide_a_long_partial_one),
         TEST(a_recovery_without_an_edit_and_a_second_cause_are_told),
         TEST(a_stall_that_outlasts_an_edit_has_one_row),

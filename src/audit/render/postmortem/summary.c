@@ -10,8 +10,12 @@
 #include "audit/render/report/sorted_rows.h"
 #include "audit/tell/components.h"
 #include "audit/tell/incidents.h"
+#include "audit/tell/results.h"
+#include "base/utf8.h"
 
-enum { WHAT_BYTES = 100 };
+/* A spreadsheet makes a column as wide as its longest text. With this much in `what_happened`, the columns up
+ * to `seconds_down` fit a screen of 1,920 pixels. */
+enum { WHAT_BYTES = 110 };
 enum { WHEN, NAMESPACE, WORKLOAD, POD, WHAT, WHO, SECONDS, BOUND, WHERE, HOW_ENDED, ENDED, KIND, COLUMNS };
 
 /* A spreadsheet reads no time that has a zone, so the names say it. */
@@ -48,8 +52,35 @@ static int64_t whole_seconds(int64_t duration_us, enum bound bound)
     return (duration_us + (bound == BOUND_AT_MOST ? US_PER_S - 1 : US_PER_S / 2)) / US_PER_S;
 }
 
+/* Where to end a text that is too long for `what_happened`: after its last sentence that fits, or else after
+ * its last clause or word that does. Sets *ret_rest to what follows. */
+static char *cut_to_fit(const char *text, const char **ret_rest)
+{
+    static const char *const separators[] = {". ", "; ", ", and ", ": ", ", ", " "};
+    char *kept = utf8_cut(text, WHAT_BYTES);
+    EACH (separator, separators, ARRAY_SIZE(separators)) {
+        char *last = NULL;
+        for (char *found = strstr(kept, *separator); found; found = strstr(found + 1, *separator))
+            last = found;
+        if (last && last != kept) {
+            *last = '\0';
+            *ret_rest = text + strlen(kept) + strlen(*separator);
+            return kept;
+        }
+    }
+    *ret_rest = text;
+    return kept;
+}
+
 static void add_line(struct sorted_rows *rows, struct line line)
 {
+    /* No text is lost: the rest moves to a column that follows `seconds_down`. */
+    CLEANUP_FREE char *what = NULL, *where = NULL;
+    if (strlen(line.what) > WHAT_BYTES) {
+        const char *rest = NULL, *details = text_or(line.where, NULL);
+        line.what = what = cut_to_fit(line.what, &rest);
+        line.where = where = xasprintf("%s%s%s", rest, details ? "; " : "", details ?: "");
+    }
     const struct course_row *down = line.down;
     enum bound bound = down ? down->bound : BOUND_EXACT;
     if (down && bound == BOUND_EXACT && whole_seconds(down->took.most_us, bound) == 0)
@@ -74,34 +105,6 @@ static void add_line(struct sorted_rows *rows, struct line line)
 
 /* --- the rows of a course ------------------------------------------------------------------------------- */
 
-/* As `list` has it. Most edits are carried out at once, and have none. */
-static char *result_text(const struct action *action)
-{
-    if (action->has_completed_unseen && !action->is_rollout)
-        return xstrdup("completed, at an unknown time");
-    if (!action->is_rollout || action->is_creation)
-        return xstrdup_or_null(action->outcome);
-    const char *result = action->is_rolled_back ? "rolled back" : action->outcome;
-    if (str_equal(result, "superseded"))
-        result = "replaced by the next change";
-    if (!action->failure)
-        return xstrdup_or_null(result);
-    bool fails_later =
-        action->outcome && !action->is_rolled_back && action->failed_us > action->time.until_us;
-    return xasprintf("%s, %s %s", result ?: "not finished", fails_later ? "and followed by" : "after",
-                     action->failure);
-}
-
-/* A rollout can complete before it is rolled back. Its row then ends with the rollback, as its words do. */
-static int64_t result_us(const struct incidents *all, const struct action *action)
-{
-    size_t end = incidents_first_action_after(all, action->time, INT64_MAX);
-    EACH (later, action + 1, (size_t)(all->actions + end - action - 1))
-        if (action->is_rolled_back && !action->is_creation && later->is_release)
-            return later->time.since_us;
-    return action->outcome ? action->time.until_us : 0;
-}
-
 static void add_edit(struct sorted_rows *rows, const struct review *review, const struct course_row *row)
 {
     const struct action *longest = row->actions;
@@ -110,10 +113,10 @@ static void add_edit(struct sorted_rows *rows, const struct review *review, cons
             longest = action;
     CLEANUP_FREE char *change = actions_short_text(row->actions, row->action_count);
     CLEANUP_FREE char *what = xasprintf("%s%s", change, row->text), *who = action_who(row->actions);
-    CLEANUP_FREE char *result = result_text(longest);
+    CLEANUP_FREE char *result = action_result_text(&review->incidents, longest);
     struct workload_time time = row->actions->time;
     time.since_us = row->since_us;
-    time.until_us = result_us(&review->incidents, longest);
+    time.until_us = action_result_us(&review->incidents, longest);
     add_line(rows, (struct line){"change", time, SAME_CHANGE_US, .what = what, .who = who, .end = result});
 }
 
@@ -142,6 +145,16 @@ static bool has_end(const struct course_row *row)
     return !row->outage || !row->outage->is_open;
 }
 
+/* For an outage in which containers exited. A crash after an update must not read as that update alone, and
+ * two crashes must not read as one. */
+static char *failures_text(const struct course_row *row)
+{
+    if (!str_starts_with(row->failures, row->text))
+        return xasprintf("%s; then %s", row->text, row->failures);
+    bool has_other_failure = strstr(row->failures, "; ") != NULL;
+    return xasprintf("%s%s", has_other_failure ? "several failures in one outage: " : "", row->failures);
+}
+
 static void add_course_row(struct sorted_rows *rows, const struct course *course,
                            const struct course_row *row)
 {
@@ -155,10 +168,9 @@ static void add_course_row(struct sorted_rows *rows, const struct course *course
     CLEANUP_FREE char *where = phases_text(course->review, row);
     CLEANUP_FREE char *harm = component ? component_harm_text(component) : NULL;
     CLEANUP_FREE char *what = harm ? xasprintf("%s%s", harm, component_occasion_text(component)) : NULL;
-    /* A crash after an update must not read as that update alone. */
-    if (row->failures && *row->failures && !str_starts_with(row->failures, row->text))
-        what = xasprintf("%s; then %s", row->text, row->failures);
-    /* A spreadsheet makes a column as wide as its longest text, which would push `who` off the screen. */
+    if (row->failures && *row->failures)
+        what = failures_text(row);
+    /* Of a long event, the reason says more than as much of the message as fits. */
     const char *detail =
         row->kind == COURSE_EVENT && strlen(row->text) > WHAT_BYTES ? strstr(row->text, ": ") : NULL;
     if (detail) {
@@ -217,18 +229,43 @@ static void add_course(struct sorted_rows *rows, struct shown *shown, const stru
     course_done(&course);
 }
 
+/* An incident goes on for ten minutes after a recovery, so it can join failures that a reader would tell
+ * apart. Returns their number, and sets *ret_last to the sign that began the last one. */
+static size_t count_failures(const struct incident *incident, const struct sign **ret_last)
+{
+    size_t count = 0;
+    int64_t recovered_us = 0;
+    EACH (sign, incident->signs, incident->sign_count) {
+        if (!sign->is_bad)
+            continue;
+        if (sign->is_down && sign->time.since_us - SLACK_US > recovered_us) {
+            count++;
+            *ret_last = sign;
+        }
+        if (count > 0 && !sign->is_stall)
+            recovered_us = MAX(recovered_us, MAX(sign->time.until_us, sign->well_us));
+    }
+    return count;
+}
+
 /* It has no seconds, so that the column adds up to the pods' outages. */
 static void add_incident(struct sorted_rows *rows, const struct review *review,
                          const struct incident *incident)
 {
     CLEANUP_FREE char *headline = incident_headline(review, incident);
-    CLEANUP_FREE char *what = xasprintf("Incident: %s", headline);
-    CLEANUP_FREE char *sign = sign_brief_text(incident->signs, &review->incidents.members);
-    CLEANUP_FREE char *first = xasprintf("First sign: %s", sign);
+    const struct sign *last = NULL;
+    size_t failures = count_failures(incident, &last);
+    CLEANUP_FREE char *what = failures > 1
+                                  ? xasprintf("Incident of %zu separate failures: %s", failures, headline)
+                                  : xasprintf("Incident: %s", headline);
+    CLEANUP_FREE char *first = sign_brief_text(incident->signs, &review->incidents.members);
+    CLEANUP_FREE char *later = failures > 1 ? sign_brief_text(last, &review->incidents.members) : NULL;
+    CLEANUP_FREE char *signs =
+        xasprintf("First sign: %s%s%s", first, later ? ". Last failure: " : "", later ?: "");
     struct workload_time time = incident->time;
     time.until_us = incident->has_end ? time.until_us : 0;
     const char *open = review_is_ongoing(review, incident->time.until_us) ? "ongoing" : "no end recorded";
-    add_line(rows, (struct line){"incident", time, SAME_CHANGE_US / 2, .what = what, .where = first,
+    add_line(rows, (struct line){"incident", time, SAME_CHANGE_US / 2, .what = what, .where = signs,
                                  .end = incident->has_end ? "ended" : open});
 }
 
