@@ -76,10 +76,34 @@ test('a row links to its postmortem, behind the guards of Bridge', async (t) => 
     assert.ok(y < 850, 'the table begins on the first screen');
     await screenshot(report, `postmortem-${width}`);
   }
-  await report.setViewportSize({ width: 360, height: 900 });
-  await report.emulateMedia({ media: 'screen' });
-  await report.locator('td:not(.short)').evaluateAll((cells) => cells.forEach((cell) => cell.append(` db@sha256:${'0'.repeat(64)}`)));
-  assert.equal(await report.locator('html').evaluate((root) => root.scrollWidth), 360, 'a digest wraps on a phone');
+});
+
+test('one postmortem with image digests fits a phone, a laptop and a printed page', async (t) => {
+  const image = (tag, digit) => `registry.example.com/databases/db:${tag}@sha256:${digit.repeat(64)}`;
+  const scene = await Scene.make(t, { objects: [{ ...set, spec: { ...set.spec, template: template(image('1', 'a')) } }] });
+  const journal = ['--journal', `${scene.folder}/journal.db`];
+  scene.start('neoset-controller', '--no-lease', '--listen', 'none', ...journal);
+  await until(() => read(`${scene.url}api/state`), /"phase":"Idle".*"ready":2/);
+  const [url] = await scene.start('neosetctl', 'bridge', '-A', ...journal).prints(/http:\S+(?=\n)/);
+  await scene.call('PATCH', pathOf(set), { spec: { template: template(image('2', 'b')) } });
+  await until(() => read(`${scene.url}api/state`), /"phase":"Completed"/);
+  await scene.call('PATCH', pathOf(set), { spec: { template: template('db:crash') } });
+  await until(() => read(url + ROUTE), /exited with code/);
+
+  const browser = await launchBrowser();
+  t.after(() => browser.close());
+  const report = await openPage(t, browser, url + ROUTE);
+  await report.locator('details').evaluateAll((folds) => folds.forEach((fold) => (fold.open = true)));
+  assert.match(await report.innerText('main'), /sha256:b{64}/);
+  // An A4 page is 703 pixels wide inside its margins.
+  for (const [width, media] of [[360, 'screen'], [861, 'screen'], [1024, 'screen'], [1101, 'screen'], [1280, 'screen'], [1440, 'screen'], [703, 'print']]) {
+    await report.setViewportSize({ width, height: 900 });
+    await report.emulateMedia({ media });
+    await screenshot(report, `digest-${width}`);
+    assert.equal(await report.locator('html').evaluate((root) => root.scrollWidth), width);
+    const overflow = await report.locator('main').evaluate((main) => main.scrollWidth - main.clientWidth);
+    assert.equal(overflow, 0, `a table is wider than the text at ${width}`);
+  }
 });
 
 test("refuses another cluster's journal", async (t) => {
