@@ -227,7 +227,7 @@ spec:
                       lastTransitionTime: {description: When the condition's status last changed., type: string, format: date-time}
                 version: {type: string, description: The chart version that is applied.}
                 gitlabVersion: {type: string, description: The GitLab version that the applied chart deploys.}
-                targetVersion: {type: string, description: The chart version that the instance is moving to.}
+                targetVersion: {type: string, description: "The chart version that the instance is moving to. While an upgrade is on hold, the running version."}
                 availableVersion: {type: string, description: The chart version that spec.version selects now.}
                 rejectedVersion: {type: string, description: A chart version that failed the dry run of an unattended upgrade.}
                 uncheckedVersion: {type: string, description: A chart version whose batched background migrations could not be checked.}
@@ -261,6 +261,7 @@ spec:
                       lastSuccessfulTime: {description: When a run last succeeded., type: string}
                       failed: {description: "The last run that has ended did not succeed, or one was missed.", type: boolean}
                       missedRun: {description: "Why a run that was due did not begin: FailedCreate or JobAlreadyActive.", type: string}
+                      overlapping: {description: "It has failed, and several of its runs are active.", type: boolean}
                 outages:
                   description: The components that lack Ready replicas, which the condition Serving describes.
                   type: array
