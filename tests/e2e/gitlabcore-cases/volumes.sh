@@ -1,7 +1,7 @@
 #!/bin/bash
 # shellcheck disable=SC2154 # ../lib/release.sh sets the variables
 # SPDX-License-Identifier: Apache-2.0
-# A larger Gitaly volume in the values.
+# A larger Gitaly volume in the values, and a StatefulSet that must be recreated on its PVCs.
 
 install_gitaly() {
     make_class "$ns" true
@@ -90,4 +90,26 @@ case_a_pvc_that_was_expanded_directly_is_left_alone() {
     expect 2Gi get pvc/objects .spec.resources.requests.storage
     expect '' events DriftRepaired
     expect '' core 'condition("AdditionsKept")'
+}
+
+# The label in its selector differs in each chart version, and a cascading deletion would take its PVCs along.
+case_the_steps_for_a_changed_selector_keep_the_pvcs() {
+    local labels="{app: db, version: v{{ .Chart.Version }} }" claims step
+    make_class "$ns" true
+    make_volumes "$ns" 2
+    install_release 9.8.4 "$(extras "\"{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {replicas: 2, serviceName: db,
+        persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Delete}, selector: {matchLabels: $labels},
+        template: {metadata: {labels: $labels}, spec: {terminationGracePeriodSeconds: 1, containers: [{name: db, image: app}]}},
+        volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $ns, accessModes: [ReadWriteOnce],
+        resources: {requests: {storage: 1Gi}}}}]}}\"")"
+    becomes pvc/data-db-1 '.metadata.ownerReferences[0].kind == "StatefulSet"'
+    claims=$(get pvc '[.items[].metadata | .uid, .deletionTimestamp]')
+    set_version 9.9.1
+    eventually has_reason Upgradeable CandidateRejected
+    while read -r step; do
+        must in_network bash -c "$step"
+    done < <(printed_steps Upgradeable)
+    eventually is_settled
+    expect v9.9.1 get pod/db-1 .metadata.labels.version
+    expect "$claims" get pvc '[.items[].metadata | .uid, .deletionTimestamp]'
 }

@@ -63,6 +63,8 @@ core_request() { in_network "${curl[@]}" --max-time 30 "$@" "$E2E_SERVER/apis/ap
 core() { core_request | gojq -cr 'def condition($type): .status.conditions[]? | select(.type == $type); '"$1"; }
 core_is() { prints true core ".status.observedGeneration == .metadata.generation and ($1)"; }
 message() { core "condition(\"$1\").message"; }
+# The kubectl commands in the message of a condition, one on each line.
+printed_steps() { message "$1" | grep -o "\`kubectl [^\`]*" | cut -c 2-; }
 has_reason() { core_is ".metadata.generation as \$g | condition(\"$1\") | .reason == \"$2\" and .observedGeneration == \$g"; }
 is_settled() {
     core_is '.status.phase == "Running" and .status.version == .spec.version.version and

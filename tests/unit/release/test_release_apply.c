@@ -287,6 +287,44 @@ SCENARIO(a_resize_stays_open_for_the_next_leader)
     assert_contains(history(), "resize open");
 }
 
+static void change_gitaly_labels(void)
+{
+    chart_replace("9.9.1", "app: gitaly", "app.kubernetes.io/name: gitaly");
+}
+
+static void assert_gives_steps_for_selector(const char *type)
+{
+    assert_contains(message_of(type), "changes spec.selector of StatefulSet gitlab-gitaly");
+    assert_contains(message_of(type),
+                    "`kubectl delete statefulset gitlab-gitaly -n default --cascade=orphan`");
+    assert_contains(message_of(type), "right after that run `kubectl delete pod -n default gitlab-gitaly-0`");
+}
+
+SCENARIO(values_that_change_a_selector_get_steps_that_replace_the_pods)
+{
+    run_volumes();
+    install("9.9.1");
+    change_gitaly_labels();
+    await_status("phase", "Failed");
+    assert_gives_steps_for_selector("Available");
+}
+
+SCENARIO(so_does_an_upgrade_and_a_pod_that_is_in_the_way_is_named)
+{
+    run_volumes();
+    install("9.8.4");
+    change_gitaly_labels();
+    set_version("9.9.1");
+    await_status("conditions.Upgradeable.reason", "CandidateRejected");
+    assert_gives_steps_for_selector("Upgradeable");
+    request("DELETE", GITALY, "application/json", "propagationPolicy: Orphan");
+    run_for(120);
+    assert_contains(message_of("Progressing"),
+                    "The orphaned pod gitlab-gitaly-0 does not match its selector");
+    delete_object(V1 "/pods/gitlab-gitaly-0");
+    await_status("version", "9.9.1");
+}
+
 SCENARIO(other_immutable_changes_of_a_statefulset_are_refused)
 {
     run_volumes();
@@ -623,6 +661,8 @@ int main(int argc, char **argv)
         release_test(a_running_migration_is_neither_deleted_nor_overlapped),
         release_test(a_larger_volume_keeps_its_pod),
         release_test(a_resize_stays_open_for_the_next_leader),
+        release_test(values_that_change_a_selector_get_steps_that_replace_the_pods),
+        release_test(so_does_an_upgrade_and_a_pod_that_is_in_the_way_is_named),
         release_test(other_immutable_changes_of_a_statefulset_are_refused),
         release_test(a_repair_that_fails_while_hooks_run_is_reported),
         release_test(a_changed_job_with_the_keep_policy_is_not_deleted),

@@ -4,6 +4,7 @@
  * leave that StatefulSet alone until it ends. If its pods may need the chart's other changes, it ends early,
  * and starts again after a pass has applied them. */
 #include "gitlab/release/controller/pass.h"
+#include "gitlab/release/plan/statefulset.h"
 #include "gitlab/release/plan/volumes.h"
 #include "journal/history.h"
 #include "volume/backup.h"
@@ -317,8 +318,16 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
         return pass_because(pass, FAILED, "%s", why);
     if (resize_changes_sizes(statefulset, live))
         AWAIT(start_for(pass, statefulset, live));
+    CLEANUP_JSON cJSON *desired = release_object_tree(statefulset);
+    if (statefulset_changes_selector(desired, live)) {
+        CLEANUP_FREE char *steps = statefulset_recreation_steps(desired, live);
+        return pass_because(pass, FAILED,
+                            "The chart changes spec.selector of StatefulSet %s, which is immutable. Restore "
+                            "the previous value in spec.chart.values, or %s",
+                            ref->name, steps);
+    }
     return pass_because(pass, FAILED,
-                        "The chart changes an immutable field of StatefulSet %s, such as selector, "
+                        "The chart changes an immutable field of StatefulSet %s, such as "
                         "serviceName or a storage class. Restore the previous value in spec.chart.values.",
                         ref->name);
 }

@@ -6,6 +6,7 @@
 #include "gitlab/release/chart/values.h"
 #include "gitlab/release/controller/pass.h"
 #include "gitlab/release/plan/prepare.h"
+#include "gitlab/release/plan/statefulset.h"
 #include "gitlab/release/plan/unstable.h"
 #include "gitlab/release/plan/volumes.h"
 #include "gitlab/release/plan/workload.h"
@@ -332,13 +333,12 @@ static enum progress try_with_live_sizes(struct pass *pass, const struct release
     if (why)
         return pass_because(pass, FAILED, "%s", why);
     CLEANUP_FREE char *fields = recreate_changed_fields(tree, live);
+    CLEANUP_FREE char *steps = statefulset_recreation_steps(tree, live);
     return pass_because(pass, FAILED,
                         "It changes %s of StatefulSet %s, which is immutable. Restore the previous value in "
-                        "spec.chart.values, or %srun `kubectl delete statefulset %s -n %s --cascade=orphan` "
-                        "to have it recreated.",
+                        "spec.chart.values, or %s%s",
                         *fields ? fields : "spec.volumeClaimTemplates", object->name,
-                        pass->target.is_unattended ? "select this version with Static and " : "",
-                        object->name, object->namespace);
+                        pass->target.is_unattended ? "select this version with Static and " : "", steps);
 }
 
 static enum progress try_object(struct pass *pass, const struct release_object *object)

@@ -88,17 +88,23 @@ static char *join_complaints(const cJSON *causes)
     return strings_join(parts, "; ", NAMED_MAX);
 }
 
+/* With whenDeleted: Delete, a cascading deletion of a StatefulSet deletes its PVCs. */
+static const char *deletion_option(const struct kube_ref *ref)
+{
+    return ref->resource == KUBE_STATEFULSET ? " with --cascade=orphan" : "";
+}
+
 char *refusal_describe(const struct kube_ref *ref, const cJSON *causes)
 {
     CLEANUP_FREE char *text = join_complaints(causes);
     bool is_immutable = are_all_immutable(causes);
-    const char *remedy = "Correct spec.chart.values.";
-    if (is_immutable && policy_keeps(ref->resource, NULL))
-        remedy = "Restore the previous value in spec.chart.values.";
-    else if (is_immutable)
-        remedy =
-            "Restore the previous value in spec.chart.values, or delete the object to have it recreated.";
-    return xasprintf("Cannot apply %s %s: %s. %s", ref_kind(ref), ref->name, text, remedy);
+    if (is_immutable && !policy_keeps(ref->resource, NULL))
+        return xasprintf("Cannot apply %s %s: %s. Restore the previous value in spec.chart.values, or delete "
+                         "the object%s to have it recreated.",
+                         ref_kind(ref), ref->name, text, deletion_option(ref));
+    return xasprintf("Cannot apply %s %s: %s. %s", ref_kind(ref), ref->name, text,
+                     is_immutable ? "Restore the previous value in spec.chart.values."
+                                  : "Correct spec.chart.values.");
 }
 
 char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, const char *drift,
@@ -115,11 +121,13 @@ char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, con
     if (!is_edit)
         return NULL;
     CLEANUP_FREE char *text = join_complaints(causes);
-    return xasprintf(
-        "Cannot restore %s %s, which was edited in the cluster: %s. %s", ref_kind(ref), ref->name, text,
+    CLEANUP_FREE char *remedy =
         policy_keeps(ref->resource, NULL)
-            ? "Make spec.chart.values match the edit, or save the object's data and replace it yourself."
-            : "Delete the object to have it recreated.");
+            ? xstrdup(
+                  "Make spec.chart.values match the edit, or save the object's data and replace it yourself.")
+            : xasprintf("Delete the object%s to have it recreated.", deletion_option(ref));
+    return xasprintf("Cannot restore %s %s, which was edited in the cluster: %s. %s", ref_kind(ref),
+                     ref->name, text, remedy);
 }
 
 bool refusal_is_about_addresses(const cJSON *causes)
