@@ -266,8 +266,9 @@ SCENARIO(a_forbidden_write_does_not_stop_the_other_objects)
 
 SCENARIO(nor_does_a_forbidden_list)
 {
+    /* Twelve tries to apply. Before them, two reconciles look for the marks of another tool. */
     assert_one_object_fails("403,verb=list,resource=poddisruptionbudgets,times=0",
-                            "Cannot list poddisruptionbudgets", 12);
+                            "Cannot list poddisruptionbudgets", 12 + 2);
 }
 
 SCENARIO(nor_does_a_webhook_that_is_down)

@@ -6,6 +6,7 @@
 #include "base/json.h"
 
 #define INITIALIZED "Initialized"
+#define WAITING_FOR_OTHER_TOOL "WaitingForOtherTool" /* a reason of that */
 #define AVAILABLE "Available"
 #define PROGRESSING "Progressing"
 #define UPGRADEABLE "Upgradeable"
