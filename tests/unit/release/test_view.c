@@ -22,6 +22,9 @@
 #define UNLISTED CONDITION("UpgradeVersionsListed", "False", "RepositoryUnreachable")
 #define STATIC "'type':'Static','version':'9.10.1'"
 #define NEWER "'version':'9.10.1','upgradeVersions':['10.0.1','9.11.2','9.10.3']"
+#define HELD "'targetVersion':'9.10.1','upgrade':{'version':'9.11.1','stage':'PreMigrations'}"
+#define SUSPENSION CONDITION("Progressing", "False", "Suspended")
+#define BY_REFERENCE "'type':'Static','versionRef':{'name':'c','key':'k'}"
 #define CORES "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabcores"
 
 static cJSON *core(const char *version, const char *status, const char *conditions)
@@ -68,7 +71,7 @@ static void the_reason_and_the_cause_follow_the_conditions(void **state)
          "has a component down: About ComponentDown."},
         {"'phase':'Preparing'", NOT_READY "," CONDITION("Serving", "False", "ReplicasMissing"),
          "WorkloadsNotReady", "", "is waiting: About WorkloadsNotReady."},
-        {"'phase':'Upgrading','upgrade':{'version':'9.11.1'}", READY "," ON_HOLD, "", "DowngradeRefused",
+        {"'phase':'Upgrading','version':'9.10.1'," HELD, READY "," ON_HOLD, "", "DowngradeRefused",
          "cannot follow its spec: About DowngradeRefused."},
         {"'phase':7,'upgradeVersions':[1,'x']", "1,{}", "", "",
          "is waiting: No controller has reconciled its current spec yet."},
@@ -154,7 +157,7 @@ static void the_selected_version_is_not_offered(void **state)
 static void a_hold_is_refused_for_every_type_and_offers_its_hop(void **state)
 {
     (void)state;
-    static const char status[] = NEWER ",'phase':'Upgrading','upgrade':{'version':'9.11.1'}";
+    static const char status[] = NEWER ",'phase':'Upgrading'," HELD;
     static const char *const versions[] = {STATIC, "'type':'Patch','minor':'9.10'"};
     for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
         CLEANUP_JSON cJSON *object = core(versions[i], status, READY "," ON_HOLD);
@@ -163,6 +166,64 @@ static void a_hold_is_refused_for_every_type_and_offers_its_hop(void **state)
         assert_true(view.is_refused);
         assert_string_equal(view.held_version, "9.11.1");
         assert_int_equal(release_view_check_upgrade(&view, "9.11.1", NULL), i == 0 ? 0 : -ERROR_REFUSED);
+    }
+}
+
+/* The status shows the hold while the hooks of the new spec run. `status -w` must not give up then. */
+static void a_hold_that_the_spec_has_ended_is_no_refusal(void **)
+{
+    static const struct {
+        const char *version, *conditions;
+        bool is_refused;
+    } cases[] = {
+        {STATIC, DOWNGRADE, true},
+        {"'type':'Static','version':'9.11.1'", DOWNGRADE, false},
+        {BY_REFERENCE, DOWNGRADE, true},
+        {BY_REFERENCE, CONDITION("Upgradeable", "True", "UpgradePathValid"), false},
+        {"'type':'Latest','major':9", "{'type':'Upgradeable','status':'False','observedGeneration':0}",
+         false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *object =
+            core(cases[i].version, NEWER ",'phase':'Upgrading'," HELD, cases[i].conditions);
+        CLEANUP_RELEASE_VIEW struct release_view view;
+        release_view_make(object, &view);
+        assert_string_equal(view.held_version, "9.11.1");
+        assert_int_equal(view.is_refused, cases[i].is_refused);
+    }
+}
+
+static void next_is_the_step_that_ends_the_wait(void **)
+{
+    static const char held[] = NEWER ",'phase':'Upgrading'," HELD;
+    static const char older[] = "'type':'Static','version':'9.9.1'";
+    static const struct {
+        const char *version, *status, *conditions, *next;
+    } cases[] = {
+        {STATIC, held, ON_HOLD "," DOWNGRADE,
+         "kubectl patch gitlabcore/g -n n --type merge -p "
+         "'{\"spec\":{\"version\":{\"version\":\"9.11.1\"}}}'   ("},
+        {BY_REFERENCE, held, ON_HOLD "," DOWNGRADE,
+         "kubectl patch configmap/c -n n --type merge -p '{\"data\":{\"k\":\"9.11.1\"}}'   ("},
+        {BY_REFERENCE, held, ON_HOLD "," CONDITION("Upgradeable", "False", "VersionUnresolved"),
+         "kubectl describe"},
+        {"'type':'Patch','minor':'9.10'", held, ON_HOLD "," DOWNGRADE,
+         "{\"type\":\"Static\",\"major\":null,\"minor\":null,\"version\":\"9.11.1\"}"},
+        {older, NEWER ",'phase':'Running'", READY "," DOWNGRADE, "{\"version\":\"9.10.1\"}"},
+        {STATIC, NEWER ",'phase':'Upgrading','targetVersion':'9.11.1','upgrade':{'version':'9.11.1'}",
+         CONDITION("Progressing", "True", "UpgradingRails") "," DOWNGRADE, "{\"version\":\"9.11.1\"}"},
+        {STATIC, NEWER ",'phase':'Upgrading','uncheckedVersion':'9.10.1'",
+         CONDITION("Progressing", "False", "BatchedMigrationsUnchecked"),
+         "kubectl annotate --overwrite gitlabcore/g -n n "
+         "operator.gitlab.com/batched-migrations-finished=9.10.1   ("},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *object = core(cases[i].version, cases[i].status, cases[i].conditions);
+        CLEANUP_RELEASE_VIEW struct release_view view;
+        release_view_make(object, &view);
+        CLEANUP_FREE char *next = release_view_next(&view);
+        if (!strstr(next, cases[i].next))
+            fail_msg("%s lacks %s", next, cases[i].next);
     }
 }
 
@@ -234,6 +295,14 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
     expect_run(stage, "status glc/g -w", 3, "Failed - About ChartPullFailed.\n", NULL);
     expect_run(stage, "status glc/g", 3, "About ChartPullFailed.", NULL);
     assert_null(strstr(stage->run.output, "condition"));
+
+    stage_write(stage, "PATCH", CORES "/g", "{'spec':{'suspend':true}}");
+    write_status(0, stage,
+                 "{'status':{'observedGeneration':3,'phase':'Suspended','failedMigration':'pre'," HELD
+                 ",'conditions':[" READY "," SUSPENSION "]}}");
+    expect_run(stage, "why glc/g", 3,
+               "cannot follow its spec: The upgrade to 9.11.1 is on hold in stage 2 of 8.", NULL);
+    expect_run(stage, "status glc/g", 3, "Job pre failed.", NULL);
 }
 
 static void a_missing_crd_is_named(void **state)
@@ -250,6 +319,8 @@ int main(void)
         cmocka_unit_test(an_offer_lists_its_hops_or_its_problem),
         cmocka_unit_test(the_selected_version_is_not_offered),
         cmocka_unit_test(a_hold_is_refused_for_every_type_and_offers_its_hop),
+        cmocka_unit_test(a_hold_that_the_spec_has_ended_is_no_refusal),
+        cmocka_unit_test(next_is_the_step_that_ends_the_wait),
         cmocka_unit_test_setup_teardown(status_and_why_exit_as_they_do_for_a_neoset, stage_setup,
                                         stage_teardown),
         cmocka_unit_test_setup_teardown(a_missing_crd_is_named, stage_setup, stage_teardown),

@@ -35,6 +35,14 @@ bool target_has_further_hop(const struct target *target)
            (is_above(&target->goal, &target->next) || is_above(&target->available, &target->next));
 }
 
+/* Only a hold records the running version as the target while a hop has begun (controller/advance.c). */
+const char *target_held_hop(const cJSON *core)
+{
+    const cJSON *status = json_get(core, "status");
+    const char *running = json_str(status, "version"), *hop = json_str(status, "upgrade", "version");
+    return running && str_equal(json_str(status, "targetVersion"), running) ? hop : NULL;
+}
+
 bool target_skips_batched_check(const cJSON *core)
 {
     return json_bool_or(json_get(core, "spec", "upgrade"), "skipBatchedMigrationCheck", false);

@@ -24,4 +24,6 @@ struct target target_decide(const cJSON *core, const cJSON *config_map, const ch
 /* The pass upgrades an installed release to `next`. */
 bool target_is_hop(const struct target *target);
 bool target_has_further_hop(const struct target *target);
+/* The version of the hop that the status shows to be on hold, or NULL. */
+const char *target_held_hop(const cJSON *core);
 bool target_skips_batched_check(const cJSON *core);
