@@ -55,6 +55,26 @@ function tile(pod) {
   return node;
 }
 
+/**
+ * Which pods get a tile if not all fit: failing ones first, then those in between, and those that are well or only wait last.
+ * @param {Pod} pod
+ */
+function urgency({ state, role }) {
+  const [tone] = LOOKS[state] ?? ['warn'];
+  if (tone === 'bad') return 3;
+  if (tone !== 'good' && tone !== '') return 2;
+  return role === 'primary' ? 1 : 0;
+}
+
+/**
+ * The pods that get a tile, in their order. Of those that are equally urgent, the highest ordinals stay, where a rollout begins.
+ * @param {Pod[]} pods
+ */
+function pictured(pods) {
+  const chosen = new Set(pods.toSorted((a, b) => urgency(a) - urgency(b)).slice(-PICTURE_MAX));
+  return pods.filter((pod) => chosen.has(pod));
+}
+
 /** @param {Pod[]} pods */
 function tally(pods) {
   return [...Map.groupBy(pods, (pod) => pod.state)].map(([state, group]) => `${group.length} ${stateLabel(state)}`).join(', ');
@@ -133,7 +153,7 @@ export function cells(set) {
     ],
     [element('span', 'version', [...images].join(' → '))],
     [
-      element('div', 'pods', note(hidden > 0 && `${hidden} more`), ...set.pods.slice(-PICTURE_MAX).map(tile)),
+      element('div', 'pods', note(hidden > 0 && `${hidden} more`), ...pictured(set.pods).map(tile)),
       note(tally(set.pods) || (set.replicas === 0 ? 'Scaled to zero' : 'Pods unknown')),
       note(broken ? `${broken.name}: ${broken.waits_for.split(': ', 2).join(': ')}` : ''),
       note(primaries.length > 0 && `Primary: ${primaries.join(', ')}`),

@@ -85,6 +85,17 @@ static int fill_upgrade(void *context, const cJSON *object, struct step_request 
     return 0;
 }
 
+/* The user may not even have the permission to write, so this is no success. */
+static int report_unwritten(const struct bridge_upgrade *upgrade, struct error **err)
+{
+    if (upgrade->is_confirmation)
+        return error_set(err, ERROR_CONFLICT,
+                         "The batched migrations of chart %s are already confirmed, so nothing was written.",
+                         upgrade->version);
+    return error_set(err, ERROR_CONFLICT, "GitLabCore %s in %s already selects %s, so nothing was written.",
+                     upgrade->name, upgrade->namespace, upgrade->version);
+}
+
 /* The journal is open only during this call. The loop keeps serving the page meanwhile. */
 static void write_upgrade(struct ctl_server *server, struct bridge *bridge, struct out *out)
 {
@@ -99,6 +110,8 @@ static void write_upgrade(struct ctl_server *server, struct bridge *bridge, stru
     enum ctl_written written = CTL_ALREADY;
     str_replace(&server->namespace, upgrade.namespace);
     int r = ctl_write(server, upgrade.name, &change, &written, &err);
+    if (r == 0 && written == CTL_ALREADY)
+        r = report_unwritten(&upgrade, &err);
     out_sayf(out, "gitlabcore/%s in %s: %s %s: %s", upgrade.name, upgrade.namespace,
              upgrade.is_confirmation ? "continue the upgrade after" : "upgrade to", upgrade.version,
              r < 0 ? error_text(err) : "requested");
@@ -147,6 +160,7 @@ int ctl_bridge(struct ctl_server *server, const struct options *options, struct 
     r = bridge_start(&wanted, &bridge, err);
     if (r < 0)
         return error_wrap(err, r, "choose another --port");
+    server->how_to_retry = "watch its row in Bridge, or repeat the request";
     ctl_server_catch_signals(server);
     CLEANUP_FREE char *url = bridge_url(bridge);
     buf_addf(&out->text,

@@ -113,7 +113,8 @@ static int refuse_namesake(const struct audit *audit, const cJSON *cluster,
 /* --- the report --- */
 
 /* They name the user behind a request in Bridge. The report takes only what is proven to be of its cluster.
- */
+ * This process may be writing one of them for an upgrade. It keeps its locks on that file, because a reader
+ * opens it only through SQLite. */
 static void add_own_journals(struct audit *audit)
 {
     for (int number = 1; number <= JOURNALS_MAX; number++) {

@@ -17,6 +17,7 @@ struct ctl_server {
     bool all_namespaces;
     char *cluster_flags;      /* " --context NAME" and the like, as given, for the commands that we print */
     const char *rollout_word; /* the command, if `kubectl rollout` has it too; else NULL */
+    const char *how_to_retry; /* what errors advise instead of "rerun the command", or NULL */
     int64_t timeout_us;
     bool has_default_timeout;
 

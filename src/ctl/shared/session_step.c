@@ -121,11 +121,10 @@ int ctl_session_over(const struct ctl_session *session, struct error **err)
     const char *error = session->gateway ? gateway_server_error(session->gateway, object->resource,
                                                                 object->namespace, object->name)
                                          : NULL;
-    return error_set(
-        err, ERROR_TIMED_OUT,
-        "%s: %s%sit is not yet known whether %s %s was changed; %srerun the command to resolve this", why,
-        error ? error : "", error ? "; " : "", kube_resource_info(object->resource)->kind, object->name,
-        look);
+    return error_set(err, ERROR_TIMED_OUT,
+                     "%s: %s%sit is not yet known whether %s %s was changed; %s%s to resolve this", why,
+                     error ? error : "", error ? "; " : "", kube_resource_info(object->resource)->kind,
+                     object->name, look, session->server->how_to_retry ?: "rerun the command");
 }
 
 /* The RBAC verb and resource, such as "patch neosets.apps.neo.io". The caller frees it. */

@@ -28,14 +28,14 @@ describe('the page', () => {
     const { page } = await open(t, { objects: Object.values(samples) });
     const expected = {
       production: /Running 9.7.1 GitLab 18.7.1 Upgrade$/,
-      staging: /Upgrading ?WorkloadsNotReady 9.7.1 → 9.9.1 GitLab 18.7.1 Stage 4 of 8$/,
+      staging: /Upgrading ?UpgradingRails 9.7.1 → 9.9.1 GitLab 18.7.1 Stage 4 of 8$/,
       canary: /18.11.2 10.0.1 available Automatic: Latest in 9.x$/,
       docs: /18.9.1 Latest version$/,
       edge: /18.8.4 Newer versions unknown$/,
       research: /18.8.4 9.9.1 available Set in ConfigMap versions$/,
       sandbox: /Failed ?HooksFailed 9.9.1 Not installed yet Next: kubectl get jobs,pods -n teams$/,
-      support: /Preparing ?Down ?WorkloadsNotReady StatefulSet support-gitaly has 0 of 1 .*OOMKilled\)\. It has been short since 2026.* 9.9.1/,
-      mobile: /Upgrading ?On hold ?DowngradeRefused 9.8.4 → 9.9.1 GitLab 18.8.4 Stage 1 of 8 Continue to 9.9.1 Next: kubectl /,
+      support: /Preparing ?Down ?ComponentDown StatefulSet support-gitaly has 0 of 1 .*OOMKilled\)\. It has been short since 2026.* 9.9.1/,
+      mobile: /Upgrading ?On hold ?DowngradeRefused 9.8.4 → 9.9.1 GitLab 18.8.4 Stage 1 of 8 Continue to 9.9.1 Next: kubectl patch .*"version":"9.9.1"/,
       design: /Running ?Job failed 9.9.1/,
       training: /Preparing ?WaitingForSecrets 9.9.1 Not installed yet$/,
     };
@@ -179,6 +179,63 @@ describe('the page', () => {
     await shows(rowOf(page, 'mobile'), /On hold ?Migration failed.* Job mobile-migrations-pre failed/);
   });
 
+  test('keeps a hold and its failed migration in sight while the instance is suspended', async (t) => {
+    const conditions = ['Progressing', 'Ready'].map((type) => ({ type, status: 'False', reason: 'Suspended', message: 'Nothing is applied.' }));
+    const status = { ...mobile.status, phase: 'Suspended', failedMigration: 'mobile-pre', upgrade: { version: '9.9.1', stage: 'PreMigrations' }, conditions };
+    const { page, dialog } = await open(t, { objects: [{ ...mobile, spec: { ...mobile.spec, suspend: true }, status }] });
+    await shows(rowOf(page, 'mobile'), /Suspended ?On hold ?Migration failed Job mobile-pre failed/);
+    await page.click('.toggle');
+    assert.deepEqual(await page.locator('.details .callout > strong').allInnerTexts(), ['On hold', 'Suspended']);
+    await screenshot(page, 'suspended-hold');
+    await page.click('.upgrade');
+    await shows(dialog, /Migration failed .* On hold The upgrade to 9.9.1 is on hold in stage 2 of 8.* The instance is suspended/);
+    await screenshot(page, 'suspended-hold-dialog');
+  });
+
+  test('names a failed migration before the version is changed', async (t) => {
+    const conditions = ['Progressing', 'Ready'].map((type) => ({ type, status: 'False', reason: 'MigrationsJobFailed', message: 'Job staging-pre failed.' }));
+    const { page, dialog } = await open(t, { objects: [{ ...staging, status: { ...staging.status, phase: 'Failed', conditions } }] });
+    await page.getByRole('button', { name: 'Change version' }).click();
+    await shows(dialog, /Migration failed Job staging-pre failed/);
+    await screenshot(page, 'failed-migration');
+  });
+
+  test('says that nothing was written if someone else has selected the version', async (t) => {
+    const { scene, page, dialog } = await open(t, { objects: [production], faults: '403,verb=patch,resource=gitlabcores/,times=0' });
+    await page.click('.upgrade');
+    const object = await scene.call('GET', pathOf(production));
+    object.spec.version.version = '9.9.1';
+    await scene.call('PUT', pathOf(production), object, 'json');
+    for (const control of ['#upgrade-batched-box', '#upgrade-confirm']) await page.click(control);
+    await shows(dialog, /already selects 9.9.1, so nothing was written/);
+    assert.equal(await page.innerText('#toast'), '');
+  });
+
+  test('explains a write that hangs, and reports its end after the dialog was closed', async (t) => {
+    const { scene, page, dialog } = await open(t, { objects: [production], faults: 'late=600s,verb=patch,resource=gitlabcores/,times=0', scope: ['-A', '--request-timeout', '20s'] });
+    for (const control of ['.upgrade', '#upgrade-batched-box', '#upgrade-confirm']) await page.click(control);
+    await shows(dialog, /The API server has not answered yet.* Close Requesting…$/);
+    await screenshot(page, 'slow-write');
+    await page.click('#upgrade-cancel');
+    await dialog.waitFor({ state: 'visible' });
+    await shows(dialog, /not yet known whether GitLabCore production was changed; watch its row in Bridge, or repeat the request.* Cancel Upgrade to 9.9.1$/);
+    await screenshot(page, 'timed-out');
+    assert.equal(await scene.wantedVersion(production), '9.7.1');
+  });
+
+  test('gives a broken pod a tile, although not all pods get one', async (t) => {
+    const { scene, page } = await open(t, { objects: [{ ...set, spec: { ...set.spec, replicas: 70, podManagementPolicy: 'Parallel' } }] });
+    scene.start('neoset-controller', '--no-lease', '--listen', 'none', '--journal', `${scene.folder}/controller.db`);
+    const row = rowOf(page, 'my-db');
+    await shows(row, /70 of 70 ready.* 70 done/);
+    await scene.programs[0].stop();
+    await scene.call('PATCH', '/api/v1/namespaces/default/pods/my-db-2', { spec: { containers: [{ name: 'db', image: 'db:none' }] } }, 'strategic-merge-patch+json');
+    await row.getByRole('img', { name: 'my-db-2: broken' }).waitFor();
+    await shows(row, /10 more/);
+    assert.equal(await row.getByRole('img').count(), 60);
+    await screenshot(page, 'many-pods');
+  });
+
   test('says so if a script does not load', async (t) => {
     const { page, notice } = await open(t, { objects: [production] });
     await page.route('**/list.js', (route) => route.abort());
@@ -232,11 +289,12 @@ describe('the page', () => {
       objects: [
         production,
         named('refused', {}, unmet('Upgradeable', 'DowngradeRefused')),
+        named('takeover', { phase: 'Preparing' }, unmet('Initialized', 'WaitingForOtherTool')),
         named('waiting', { phase: 'Upgrading', uncheckedVersion: '9.7.1' }, unmet('Progressing', 'BatchedMigrationsUnchecked')),
       ],
     });
-    await shows(page.locator('#releases-count'), /3/);
-    assert.deepEqual(await page.locator('.toggle').allInnerTexts(), ['refused', 'waiting', 'production']);
+    await shows(page.locator('#releases-count'), /4/);
+    assert.deepEqual(await page.locator('.toggle').allInnerTexts(), ['refused', 'takeover', 'waiting', 'production']);
   });
 
   test('marks the rows as out of date once the credentials are refused', async (t) => {
@@ -288,13 +346,13 @@ describe('the page', () => {
     const short = { type: 'Serving', status: 'False', reason: 'ReplicasMissing', message: 'Deployment staging-sidekiq has 1 of 2 replicas ready.' };
     const restarting = { ...staging, status: { ...staging.status, conditions: [...staging.status.conditions, short] } };
     const { scene, page } = await open(t, { objects: [support, design, restarting] });
-    await shows(rowOf(page, 'staging'), /Upgrading ?WorkloadsNotReady Deployment staging-sidekiq has 1 of 2/);
+    await shows(rowOf(page, 'staging'), /Upgrading ?UpgradingRails Deployment staging-sidekiq has 1 of 2/);
     for (const name of ['support', 'design', 'staging']) await rowOf(page, name).locator('.toggle').click();
     const callouts = await page.locator('.details .callout').evaluateAll((nodes) => nodes.map((node) => `${node.firstChild.textContent}: ${node.className}`));
     assert.deepEqual(callouts, ['Down: callout bad', 'Job failed: callout warn', 'Upgrade: callout busy', 'WorkloadsNotReady: callout warn', 'Replicas missing: callout ']);
     await shows(rowOf(page, 'support').locator('.conditions'), /^Available: False · Serving: False Other/);
     const conditions = rowOf(page, 'design').locator('.conditions');
-    await shows(conditions, /^JobsSucceeded: False Other conditions \(3\)$/);
+    await shows(conditions, /^JobsSucceeded: False Other conditions \(4\)$/);
     await conditions.locator('summary').click();
     await shows(conditions, /Initialized: True \(ChartRendered\)/);
     await screenshot(page, 'trouble');
@@ -313,6 +371,7 @@ describe('the page', () => {
       ['UpgradeVersionsListed', 'True', 'Listed', ''],
       ['ReferencesResolved', 'False', 'SecretOrConfigMapMissing', missing],
       ['VolumesConverged', 'False', 'Infeasible', infeasible],
+      ['Ready', 'False', 'Infeasible', infeasible],
       ['AdditionsKept', 'True', 'AddedByOtherTools', 'Deployment web: k9s added spec.template.spec.containers[web].command.'],
     ].map(([type, status, reason, message]) => ({ type, status, reason, message }));
     const { page } = await open(t, { objects: [{ ...production, status: { ...production.status, phase: 'Failed', conditions } }] });
@@ -370,7 +429,7 @@ describe('the page', () => {
 
   test('keeps cluster text as text', async (t) => {
     const markup = '<img src=x><b>"bold"</b>&amp;';
-    const conditions = [{ type: 'Initialized', status: 'False', reason: markup, message: markup + 'x'.repeat(500) }];
+    const conditions = ['Initialized', 'Ready'].map((type) => ({ type, status: 'False', reason: markup, message: markup + 'x'.repeat(500) }));
     const { page } = await open(t, { objects: [{ ...sandbox, status: { phase: 'Failed', version: markup, conditions } }] });
     await page.click('.toggle');
     assert.equal(await page.innerText('.reason'), markup);

@@ -2,6 +2,7 @@
 // Bridge's guards and its one write, over plain HTTP.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync, statSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -138,6 +139,29 @@ test('serves, and stops on a signal, while a write hangs', async (t) => {
   assert.equal((await post(scene, body)).status, 429);
   assert.equal(await scene.bridge.stop(), 0);
   assert.match(scene.bridge.output, /interrupted/);
+});
+
+test('serves a postmortem from the journal that a hanging write has open, and keeps its locks on it', async (t) => {
+  const scene = await open(t, 'late=600s,verb=patch,resource=gitlabcores/,name=production');
+  const journal = `${scene.folder}/neoset/neosetctl.db`;
+  const other = { ...production, metadata: { namespace: 'gitlab', name: 'other' } };
+  await scene.create(other);
+  await until(async () => (await send(scene, 'api/state')).text, /"other"/);
+  assert.equal((await upgrade(scene, other)).status, 200);
+  const bridge = scene.start('neosetctl', 'bridge', '-A', '--journal', journal);
+  [scene.url] = await bridge.prints(/http:\S+(?=\n)/);
+  await until(async () => (await send(scene, 'api/state')).text, /("live".*){3}/);
+  assert.equal((await post(scene, await bodyFor(scene, production))).status, 202);
+  await until(() => audit(scene, 'in-doubt'), /production/);
+
+  const report = await send(scene, 'postmortem/GitLabCore/gitlab/other');
+  assert.equal(report.status, 200);
+  assert.match(report.text, /upgrade to chart 9.9.1 requested in Bridge/);
+  for (const file of [journal, `${journal}-shm`]) {
+    assert.match(readFileSync('/proc/locks', 'utf8'), new RegExp(`POSIX .*:${statSync(file).ino} `));
+  }
+  assert.equal(await bridge.stop(), 0);
+  assert.equal((await scene.run('neoset-audit', 'verify', '--journal', journal)).code, 0);
 });
 
 test('answers the page from its watches', async (t) => {
