@@ -33,7 +33,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The API server does not reach the eviction webhook of controller {{ $labels.instance }}, so drains do not switch over.
-          runbook: Read the controller's log. Check the certificate, and that firewalls and NetworkPolicies admit the API server to port 10250.
+          runbook: Read the controller's log. Check the certificate, and that firewalls and NetworkPolicies admit the API server to the chart's evictionHooks.port, by default 10250.
       - alert: NeoSetReplicaDown
         expr: up{job="neoset-metrics"} == 0
         for: 10m

@@ -1,10 +1,11 @@
-{{/* The value evictionHooks as JSON, in which tlsSecret also names the Secret of cert-manager. --reuse-values leaves that value out. */}}
+{{/* The value evictionHooks as JSON, in which tlsSecret also names the Secret of cert-manager. --reuse-values leaves out what an earlier chart lacked. */}}
 {{- define "neoset.evictionHooks" }}
   {{- $values := deepCopy (.Values.evictionHooks | default dict) }}
   {{- if $values.namespaces }}
     {{- include "neoset.checkEvictionHooks" . }}
   {{- end }}
   {{- if $values.certManagerIssuer }}{{ $_ := set $values "tlsSecret" "neoset-evictions-tls" }}{{ end }}
+  {{- $_ := set $values "port" ($values.port | default 10250) }}
   {{- toJson $values }}
 {{- end }}
 
@@ -29,6 +30,9 @@
   {{- end }}
   {{- if and $values.caBundle (not (contains "-----BEGIN CERTIFICATE-----" $values.caBundle)) }}
     {{- fail "evictionHooks.caBundle holds no certificate in PEM; use --set-file evictionHooks.caBundle=ca.crt" }}
+  {{- end }}
+  {{- if eq (int $values.port) 9780 }}
+    {{- fail "evictionHooks.port must not be 9780, which serves the controller's metrics and probes; choose another port, such as 9443" }}
   {{- end }}
   {{- $version := trimSuffix "-slim" (toString .Values.image.tag) }}
   {{- if and (not .Values.image.digest) (regexMatch `^0\.([1-9]|1[0-3])\.0$` $version) (ne $version .Chart.AppVersion) }}

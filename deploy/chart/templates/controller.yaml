@@ -120,7 +120,7 @@ spec:
             - --keep-logs
             {{- end }}
             {{- with $evictions.namespaces }}
-            - --eviction-listen=:10250
+            - --eviction-listen=:{{ $evictions.port }}
             {{- range . }}
             - --eviction-namespace={{ . }}
             {{- end }}
@@ -150,8 +150,7 @@ spec:
           ports:
             - {name: http, containerPort: 9780}
             {{- if $evictions.namespaces }}
-            # The kubelet's port, which the firewalls of private clusters admit from the API server.
-            - {name: evictions, containerPort: 10250}
+            - {name: evictions, containerPort: {{ $evictions.port }}}
             {{- end }}
           livenessProbe:
             httpGet: {path: /healthz, port: http}

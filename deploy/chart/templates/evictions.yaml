@@ -49,9 +49,12 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: neoset-evictions
   labels: {{ $labels }}
-  {{- if $values.certManagerIssuer }}
-  annotations: {cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/neoset-evictions}
-  {{- end }}
+  annotations:
+    # AKS would otherwise edit each namespaceSelector, and the next upgrade would fail with a conflict.
+    admissions.enforcer/disabled: "true"
+    {{- if $values.certManagerIssuer }}
+    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/neoset-evictions
+    {{- end }}
 webhooks:
   {{- range $ordinals }}
   - name: replica-{{ . }}.evictions.apps.neo.io

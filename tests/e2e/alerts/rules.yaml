@@ -39,7 +39,7 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: The API server does not reach the eviction webhook of controller a, so drains do not switch over.
-              runbook: Read the controller's log. Check the certificate, and that firewalls and NetworkPolicies admit the API server to port 10250.
+              runbook: Read the controller's log. Check the certificate, and that firewalls and NetworkPolicies admit the API server to the chart's evictionHooks.port, by default 10250.
   - interval: 1m
     input_series:
       - {series: 'up{instance="a",job="neoset-metrics"}', values: 1x29 0x40}

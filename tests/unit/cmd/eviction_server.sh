@@ -102,6 +102,7 @@ passes 'the new certificate serves' other-0
 # 64 requests wait. The others get their 429 at once.
 review db-0 | post "$token?[1-70]" --parallel --parallel-immediate --parallel-max 70 -w '\n%{time_total}\n' >"$scratch/answers" 2>/dev/null
 is 'each request gets a 429' 70 "$(grep -o '"code":429[^}]*"retryAfterSeconds":2' "$scratch/answers" | wc -l)"
+is 'each 429 has the words that retry loops look for' 70 "$(grep -o 'disruption budget' "$scratch/answers" | wc -l)"
 is 'the requests that waited for 7 s' 64 "$(awk '/^[0-9.]+$/ && $1 >= 7' "$scratch/answers" | wc -l)"
 is 'one hook runs' Running "$(hooks)"
 
