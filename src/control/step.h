@@ -51,16 +51,17 @@ step_resolve step_resolve_resize;
 /* The status of a PodDisruptionBudget: the evidence is the pod's entry in disruptedPods. */
 step_resolve step_resolve_budget;
 
-/* X(NAME, text in the journal, method, content type, journal stores the body, stamp, resolver) */
+/* X(NAME, text in the journal, method, content type, journal stores the body, stamp, resolver)
+ * A kind whose body can hold a user's text, such as an image or an annotation, must not store it. */
 #define STEP_KINDS(X)                                                                                        \
     X(CREATE_POD, "create-pod", "POST", KUBE_JSON, false, step_stamp_annotation, step_resolve_create)        \
     X(CREATE_CLAIM, "create-claim", "POST", KUBE_JSON, false, step_stamp_annotation,                         \
       step_resolve_create_shared)                                                                            \
     X(CREATE_REVISION, "create-revision", "POST", KUBE_JSON, false, step_stamp_annotation,                   \
       step_resolve_create_shared)                                                                            \
-    X(UPDATE_IN_PLACE, "update-in-place", "PATCH", KUBE_STRATEGIC, true, step_stamp_in_place,                \
+    X(UPDATE_IN_PLACE, "update-in-place", "PATCH", KUBE_STRATEGIC, false, step_stamp_in_place,               \
       step_resolve_patch)                                                                                    \
-    X(PATCH, "patch", "PATCH", KUBE_MERGE, true, step_stamp_annotation, step_resolve_patch)                  \
+    X(PATCH, "patch", "PATCH", KUBE_MERGE, false, step_stamp_annotation, step_resolve_patch)                 \
     X(ADOPT, "adopt", "PATCH", KUBE_STRATEGIC, true, step_stamp_annotation, step_resolve_patch)              \
     X(RELEASE, "release", "PATCH", KUBE_STRATEGIC, true, step_stamp_annotation, step_resolve_patch)          \
     X(GATE, "gate", "PATCH", KUBE_STRATEGIC, true, step_stamp_gate, step_resolve_gate)                       \

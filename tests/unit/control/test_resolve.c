@@ -266,10 +266,11 @@ static void every_kind_has_a_name_of_its_own(void **state)
         assert_int_equal(step_kind_of_text(info->text), kind);
         assert_non_null(info->resolve);
         assert_non_null(info->stamp);
-        /* What holds a pod template may carry passwords: digest only. */
+        /* A pod template or an annotation may carry passwords: digest only. */
         bool holds_template = step_posts((enum step_kind)kind) || kind == STEP_RESTORE_TEMPLATE ||
                               kind == STEP_EXTEND_SECRET || strcmp(info->content_type, KUBE_APPLY) == 0;
-        assert_int_equal(info->keep_body, !holds_template);
+        bool holds_annotations = kind == STEP_UPDATE_IN_PLACE || kind == STEP_PATCH;
+        assert_int_equal(info->keep_body, !holds_template && !holds_annotations);
     }
     assert_int_equal(step_kind_of_text("no such kind"), -1);
     assert_int_equal(step_kind_of_text(NULL), -1);
