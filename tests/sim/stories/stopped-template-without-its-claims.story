@@ -16,4 +16,4 @@ scale db 2
 Then the template is refused, and the pods start with their data
 wait_until ready_are db 2
 assert images_are db app:v1 app:v1
-assert message_says db 'no container of the new template mounts the claim template data'
+assert message_says db 'does not mount the claim template data in the container app'

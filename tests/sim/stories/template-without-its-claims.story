@@ -18,7 +18,7 @@ When a template loses both mounts
 edit db "-$mounts" image=app:v2
 Then it is refused
 wait_until phase_is db Failed
-assert message_says db 'no container of the new template mounts the claim template data'
+assert message_says db 'does not mount the claim template data in the container app'
 stays 10 uids_are db "$uids"
 
 When a pod is lost
