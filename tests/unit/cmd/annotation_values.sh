@@ -29,26 +29,27 @@ query() { for journal in "${journals[@]}"; do sqlite3 "$journal" "$1"; done; }
 
 annotations='annotations: {login: correct-horse-1}'
 kubectl apply -f tools/kubesim/storage-class.yaml -f - >/dev/null <<END
+---
 {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, $annotations}, spec: {replicas: 2, serviceName: db,
   podManagementPolicy: Parallel, selector: {matchLabels: {app: db}},
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Delete},
   volumeClaimTemplates: [{metadata: {name: data, $annotations}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}],
   template: {metadata: {labels: {app: db}, $annotations}, spec: {terminationGracePeriodSeconds: 1,
-    containers: [{name: db, image: 'db:1', resources: {requests: {cpu: 100m}}}]}}}}
+    containers: [{name: db, image: 'db:1'}]}}}}
 END
 kubectl wait --for=jsonpath='{.status.readyReplicas}'=2 sts/db --timeout=2m >/dev/null
-succeeds neosetctl resize expand sts/db --size 2Gi
-succeeds neosetctl adopt db
+kubectl get sts db -o json | sed 's/"1Gi"/"2Gi"/' >"$scratch/larger.json"
+succeeds neosetctl apply -f "$scratch/larger.json" --force-conflicts
+succeeds neosetctl adopt sts/db --yes
 rolls_out
+kubectl patch neo/db --type merge -p '{"spec": {"updateStrategy": {"type": "InPlace"}}}' >/dev/null
 edit metadata/annotations/login correct-horse-2
 rolls_out
 is 'the pods get the new password' correct-horse-2 "$(kubectl get pod db-0 -o 'jsonpath={.metadata.annotations.login}')"
 succeeds neosetctl undo db
 rolls_out
-edit spec/containers/0/resources/requests/cpu 200m
-rolls_out
 succeeds neosetctl replace db-1 --yes
-succeeds neosetctl adopt db --undo
+succeeds neosetctl adopt --undo db --yes
 kill -TERM $controller
 wait $controller
 
@@ -56,7 +57,8 @@ for action in update-in-place patch; do
     is_like "a step $action was made" "*$action*" "$(query "SELECT action FROM entry WHERE kind = 'intent' AND action = '$action'")"
 done
 stored=$(query 'SELECT DISTINCT action FROM entry JOIN body ON body.step = seq' | sort -u | xargs)
-is 'the steps whose bodies are stored' 'TODO' "$stored"
+is 'the steps whose bodies are stored' \
+    'adopt advance delete evict gate grow-claim orphan-delete patch-metadata restore-managers' "$stored"
 is_like 'the query sees the text of annotations' '*Prune=false*' "$(query 'SELECT CAST(bytes AS TEXT) FROM body')"
 is 'the files that have a password' '' "$(for journal in "${journals[@]}"; do grep -l correct-horse "$journal"*; done)"
 report
