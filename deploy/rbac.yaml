@@ -57,8 +57,9 @@ rules:
     verbs: [list]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    # The one that updateStrategy.podDisruptionBudget names.
-    verbs: [get]
+    # Gets the one that updateStrategy.podDisruptionBudget names. Lists them before the hook of an eviction,
+    # because Kubernetes evicts no pod that has two.
+    verbs: [get, list]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets/status]
     # Steps `reserve` and `unreserve`.

@@ -50,7 +50,7 @@ rules:
     verbs: [list]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    verbs: [get]
+    verbs: [get, list]
   # For resize expand. An expansion cannot be undone, so limit it with a ResourceQuota.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]

@@ -263,8 +263,11 @@ static enum eviction_answer ask_replicas(void *context, const char *pod, bool ma
     for (const struct program *each = world->programs; each < world->programs + world->program_count;
          each++) {
         enum eviction_answer own =
-            each->manager ? controller_answer_eviction(each->controller, "default", pod, may_wait)
-                          : EVICTION_PASS;
+            each->manager
+                ? controller_answer_eviction(
+                      each->controller,
+                      &(struct eviction_request){.namespace = "default", .pod = pod, .may_wait = may_wait})
+                : EVICTION_PASS;
         answer = own == EVICTION_PASS ? answer : own;
     }
     return answer;

@@ -337,7 +337,8 @@ char *set_view_evictions(const struct set_view *set)
     return cached ? describe_evictions(set, cached) : NULL;
 }
 
-char *set_view_budget_problem(const char *name, const cJSON *object, const struct pod_views *pods)
+char *set_view_budget_problem(const char *name, const cJSON *object, const cJSON *all,
+                              const struct pod_views *pods)
 {
     struct budget *budget = budget_make(name, object, object ? 200 : 404, NULL, 0);
     CLEANUP_INTERN struct intern *pool = intern_make();
@@ -345,7 +346,9 @@ char *set_view_budget_problem(const char *name, const cJSON *object, const struc
     EACH (pod, pods->items, pods->count) {
         CLEANUP_CACHED_POD struct cached_pod *cached =
             pod->is_missing || problem ? NULL : cached_pod_make(pool, pod->object);
-        CLEANUP_FREE char *why = cached ? budget_why_not_listed(budget, cached) : NULL;
+        CLEANUP_FREE char *why = NULL;
+        if (cached)
+            why = budget_overlap(all, cached) ?: budget_why_not_listed(budget, cached);
         if (why)
             problem = xasprintf("an eviction of %s runs no hook: %s", pod->name, why);
     }

@@ -18,9 +18,10 @@ void pod_views_add_database(const struct set_view *set, const cJSON *objects, in
 char *set_view_next_of_database(const struct set_view *set, const struct pod_views *pods);
 /* Whether an eviction runs beforeUpdate, and otherwise what is lacking. NULL if there is no such hook. */
 char *set_view_evictions(const struct set_view *set);
-/* For set_view.budget_problem. object is NULL if that PodDisruptionBudget does not exist. The caller frees
- * it. */
-char *set_view_budget_problem(const char *name, const cJSON *object, const struct pod_views *pods);
+/* For set_view.budget_problem. object is NULL if that PodDisruptionBudget does not exist. all has those of
+ * the namespace, or is NULL. The caller frees the result. */
+char *set_view_budget_problem(const char *name, const cJSON *object, const cJSON *all,
+                              const struct pod_views *pods);
 /* The command that shows why no pod is the primary, or every pod. */
 char *set_view_next_of_roles(const struct set_view *set);
 

@@ -17,9 +17,14 @@ enum eviction_answer {
     EVICTION_RETRY,  /* answer 429, because a hook must end first */
     EVICTION_REFUSE, /* answer 429, as the PodDisruptionBudget would */
 };
-/* may_wait: this request can be kept open any longer. */
-enum eviction_answer controller_answer_eviction(struct controller *controller, const char *namespace,
-                                                const char *pod, bool may_wait);
+struct eviction_request {
+    const char *namespace;
+    const char *pod;
+    const char *uid; /* the eviction's precondition, or NULL */
+    bool may_wait;   /* this request can be kept open any longer */
+};
+enum eviction_answer controller_answer_eviction(struct controller *controller,
+                                                const struct eviction_request *request);
 /* An eviction is waiting, or its client is expected to repeat it. */
 bool controller_delays_eviction(const struct controller *controller);
 /* For status.evictionWebhook. namespaces is an array of names, and is borrowed. */

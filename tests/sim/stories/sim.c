@@ -296,7 +296,9 @@ static enum eviction_answer ask_webhook(void *context, const char *pod, bool may
     const struct story *story = context;
     const char *why = NULL;
     if (story->process && manager_may_reconcile(story->manager) && manager_is_ready(story->manager, &why))
-        return controller_answer_eviction(story->controller, "default", pod, may_wait);
+        return controller_answer_eviction(
+            story->controller,
+            &(struct eviction_request){.namespace = "default", .pod = pod, .may_wait = may_wait});
     return story->fails_open ? EVICTION_PASS : EVICTION_WAIT;
 }
 

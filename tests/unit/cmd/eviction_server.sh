@@ -82,7 +82,11 @@ passes 'a user of many groups' other-0 "\"userInfo\": {\"groups\": [\"$(printf '
 passes 'a dry run' db-0 '"dryRun": true'
 passes 'a dry run of kubectl drain' db-0 '"object": {"deleteOptions": {"dryRun": ["All"]}}'
 passes 'the eviction of one version of the pod' db-0 '"object": {"deleteOptions": {"preconditions": {"resourceVersion": "1"}}}'
+passes 'the eviction of an earlier pod of that name' db-0 '"object": {"deleteOptions": {"preconditions": {"uid": "earlier"}}}'
 passes 'a pod that does not exist' db-7
+kubectl create pdb platform --selector app=db --min-available 1 >/dev/null
+passes 'a pod with two PDBs' db-0
+kubectl delete pdb platform >/dev/null
 kubectl patch pdb db --type merge -p '{"spec": {"minAvailable": 2}}' >/dev/null
 is_like 'a closed PDB may open at any moment, so the webhook refuses for it' '*"allowed":false*"code":429*disruption budget*' \
     "$(review db-0 | post "$token")"
@@ -100,7 +104,9 @@ trusted=second
 passes 'the new certificate serves' other-0
 
 # 64 requests wait. The others get their 429 at once.
-review db-0 | post "$token?[1-70]" --parallel --parallel-immediate --parallel-max 70 -w '\n%{time_total}\n' >"$scratch/answers" 2>/dev/null
+uid=$(kubectl get pod db-0 -o 'jsonpath={.metadata.uid}')
+review db-0 "\"object\": {\"deleteOptions\": {\"preconditions\": {\"uid\": \"$uid\"}}}" |
+    post "$token?[1-70]" --parallel --parallel-immediate --parallel-max 70 -w '\n%{time_total}\n' >"$scratch/answers" 2>/dev/null
 is 'each request gets a 429' 70 "$(grep -o '"code":429[^}]*"retryAfterSeconds":2' "$scratch/answers" | wc -l)"
 is 'each 429 has the words that retry loops look for' 70 "$(grep -o 'disruption budget' "$scratch/answers" | wc -l)"
 is 'the requests that waited for 7 s' 64 "$(awk '/^[0-9.]+$/ && $1 >= 7' "$scratch/answers" | wc -l)"

@@ -5,6 +5,7 @@
 #include "set_objects.h"
 
 #include "ctl/status/report.h"
+#include "neoset/client/view_database.h"
 
 static void says_what_a_pod_waits_for(void **state)
 {
@@ -75,6 +76,28 @@ static void says_what_a_pod_waits_for(void **state)
         assert_string_equal(views.items[2].name, "mysql-0");
         pod_views_done(&views);
     }
+}
+
+static void names_two_budgets_that_select_one_pod(void **)
+{
+    CLEANUP_JSON cJSON *object = set_of("'partition':0", ROLLING);
+    CLEANUP_JSON cJSON *pods = three_pods(READY_POD);
+    struct set_view set;
+    struct pod_views views;
+    set_view_make(object, &set);
+    pod_views_make(&set, pods, NOW_US, &views);
+    CLEANUP_JSON cJSON *budgets = tree_of("[{'metadata':{'name':'db'},'spec':{'selector':{}}},"
+                                          "{'metadata':{'name':'no-selector'},'spec':{}}]");
+    assert_null(set_view_budget_problem("db", budgets->child, budgets, &views));
+    assert_null(set_view_budget_problem("db", budgets->child, NULL, &views));
+
+    json_append_item(budgets, tree_of("{'metadata':{'name':'platform'},'spec':{'selector':{'matchLabels':"
+                                      "{'controller-revision-hash':'mysql-old'}}}}"));
+    CLEANUP_FREE char *problem = set_view_budget_problem("db", budgets->child, budgets, &views);
+    assert_string_equal(
+        problem, "an eviction of mysql-0 runs no hook: the PodDisruptionBudgets db and platform both select "
+                 "that pod, so Kubernetes refuses to evict it. Delete one of them, or change its selector.");
+    pod_views_done(&views);
 }
 
 #define CLOSED_FOR_NEW                                                                                       \
@@ -486,6 +509,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(says_what_a_pod_waits_for),
         cmocka_unit_test(only_an_unpatched_pod_is_returned_to_service_by_hand),
+        cmocka_unit_test(names_two_budgets_that_select_one_pod),
         cmocka_unit_test(says_why_an_old_pod_is_still_old),
         cmocka_unit_test(a_pod_that_is_ready_and_not_proven_is_waited_for),
         cmocka_unit_test(a_pod_whose_old_container_shuts_down_is_not_called_ready),

@@ -55,9 +55,9 @@ bool budget_is_exceeded(const struct budget *budget)
 }
 
 /* An empty selector selects every pod, and a missing one none. */
-static bool selects(const struct budget *budget, const struct cached_pod *pod)
+static bool selects(const cJSON *object, const struct cached_pod *pod)
 {
-    const cJSON *selector = json_get(budget->object, "spec", "selector");
+    const cJSON *selector = json_get(object, "spec", "selector");
     if (!cJSON_IsObject(selector))
         return false;
     CLEANUP_FREE char *printed = selector_print(selector), *text = json_print(selector);
@@ -88,16 +88,32 @@ char *budget_why_not_listed(const struct budget *budget, const struct cached_pod
 {
     if (budget->error)
         return read_error(budget);
-    if (!selects(budget, pod))
+    if (!selects(budget->object, pod))
         return xasprintf("the PodDisruptionBudget %s does not select that pod. Correct its selector, or "
                          "spec.updateStrategy.podDisruptionBudget.",
                          budget->name);
     return NULL;
 }
 
+char *budget_overlap(const cJSON *objects, const struct cached_pod *pod)
+{
+    const char *first = NULL;
+    JSON_EACH (object, objects) {
+        const char *name = json_str(object, "metadata", "name");
+        if (!name || !selects(object, pod))
+            continue;
+        if (first)
+            return xasprintf("the PodDisruptionBudgets %s and %s both select that pod, so Kubernetes refuses "
+                             "to evict it. Delete one of them, or change its selector.",
+                             first, name);
+        first = name;
+    }
+    return NULL;
+}
+
 bool budget_refuses_eviction(const struct budget *budget, const struct cached_pod *pod)
 {
-    if (budget->error || pod->ready != IS_TRUE || !selects(budget, pod))
+    if (budget->error || pod->ready != IS_TRUE || !selects(budget->object, pod))
         return false;
     return is_out_of_date(budget) ||
            json_int64_or(json_get(budget->object, "status"), "disruptionsAllowed", 0) <= 0;

@@ -33,6 +33,9 @@ bool budget_lists(const struct budget *budget, const char *pod, int64_t *ret_us)
 bool budget_is_exceeded(const struct budget *budget);
 /* Why the pod can have no entry, with the remedy and a full stop; or NULL. The caller frees it. */
 char *budget_why_not_listed(const struct budget *budget, const struct cached_pod *pod);
+/* If several of these PodDisruptionBudgets select the pod: why it cannot be evicted, with the remedy and a
+ * full stop. Otherwise NULL. objects is an array, or NULL. The caller frees the result. */
+char *budget_overlap(const cJSON *objects, const struct cached_pod *pod);
 /* The API server would refuse to evict the pod. */
 bool budget_refuses_eviction(const struct budget *budget, const struct cached_pod *pod);
 /* Why the pod cannot be disrupted now, with the remedy and a full stop; or NULL. *ret_is_lasting tells

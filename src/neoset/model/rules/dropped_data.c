@@ -63,7 +63,9 @@ char *dropped_data_describe(const struct cached_set *set, const char *from, cons
                     continue;
                 if (successor_keeps_mount(new_containers, name, volume, json_str(mount, use->path)))
                     return NULL;
-                dropped = dropped ?: xasprintf("the new template does not mount %s in the container %s", data, name);
+                dropped =
+                    dropped
+                        ?: xasprintf("the new template does not mount %s in the container %s", data, name);
             }
         }
         /* A container that was removed may have been a sidecar. Then the next one with a PVC decides. */

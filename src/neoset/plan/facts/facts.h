@@ -225,6 +225,8 @@ bool plan_has_remedy(const struct plan *plan, const struct slot *slot, const str
 bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot);
 /* Under afterReplacement: the pod has yet to catch up, after a replacement or after its update. */
 bool plan_holds_evictions(const struct plan *plan, const struct slot *slot);
+/* The pod would hold evictions only because its own was called off, and the webhook has a new one for it. */
+bool plan_hold_is_lifted(const struct plan *plan, const struct slot *slot);
 
 /* resize.c */
 void plan_observe_resize(struct plan *plan, struct slot *slot);

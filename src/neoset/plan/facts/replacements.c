@@ -86,11 +86,29 @@ bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot)
 }
 
 /* A pod whose update cannot be verified never gets its hook, so it would hold drains for ever. */
-bool plan_holds_evictions(const struct plan *plan, const struct slot *slot)
+static bool needs_hold(const struct plan *plan, const struct slot *slot)
 {
     if (!plan->set->after_replacement || !slot->is_desired || !slot_is_live(slot))
         return false;
     return slot->verification != VERIFICATION_TIMED_OUT && plan_awaits_catch_up(plan, slot);
+}
+
+/* Example: a drain is interrupted, and db-0 gets afterUpdate to undo its beforeUpdate. The hold keeps other
+ * pods in place meanwhile. But db-0 was about to be evicted anyway, so a second drain may take it. A real
+ * replacement may still be copying its data, and keeps its hold. */
+bool plan_hold_is_lifted(const struct plan *plan, const struct slot *slot)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    if (!ANY(eviction, snapshot->evictions, snapshot->eviction_count, eviction->ordinal == slot->ordinal))
+        return false;
+    const struct hook_run *run = plan_replacement_hook(plan, slot);
+    bool was_called_off = run && plan_evicted_pod_is_there(plan, run);
+    return was_called_off && slot_is_healthy(slot) && needs_hold(plan, slot);
+}
+
+bool plan_holds_evictions(const struct plan *plan, const struct slot *slot)
+{
+    return needs_hold(plan, slot) && !plan_hold_is_lifted(plan, slot);
 }
 
 bool plan_had_pod_before(const struct plan *plan, const struct slot *slot)
