@@ -103,14 +103,16 @@ check 'a new certificate is taken' soon has_logged 'with a new certificate'
 trusted=second
 passes 'the new certificate serves' other-0
 
-# 64 requests wait. The others get their 429 at once.
+# More requests than may wait at once. unit/env/test_real_listen_wait.c has the rules for which of them do.
 uid=$(kubectl get pod db-0 -o 'jsonpath={.metadata.uid}')
 review db-0 "\"object\": {\"deleteOptions\": {\"preconditions\": {\"uid\": \"$uid\"}}}" |
-    post "$token?[1-70]" --parallel --parallel-immediate --parallel-max 70 -w '\n%{time_total}\n' >"$scratch/answers" 2>/dev/null
+    post "$token?[1-70]" --parallel --parallel-immediate --parallel-max 70 >"$scratch/answers" 2>/dev/null
 is 'each request gets a 429' 70 "$(grep -o '"code":429[^}]*"retryAfterSeconds":2' "$scratch/answers" | wc -l)"
 is 'each 429 has the words that retry loops look for' 70 "$(grep -o 'disruption budget' "$scratch/answers" | wc -l)"
-is 'the requests that waited for 7 s' 64 "$(awk '/^[0-9.]+$/ && $1 >= 7' "$scratch/answers" | wc -l)"
 is 'one hook runs' Running "$(hooks)"
+
+waited=$(review db-0 | post "$token" -o /dev/null -w '%{time_total}')
+check "a request waits for the hook, and not only $waited s" test "${waited%.*}" -ge 3
 
 kill -TERM $controller
 is_like 'a leader that is stopping still delays the eviction' '*"code":429*' "$(review db-0 | post "$token")"
