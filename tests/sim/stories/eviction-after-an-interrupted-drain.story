@@ -18,7 +18,8 @@ assert eviction_is_refused db-1
 When a second drain of that pod is interrupted too
 from_now
 drain db-0 2 0
-wait_until reserved_are db
+# A controller that restarts after the release knows no eviction, and restores the hold at once.
+if [ -z "${CRASH_AT:-}" ]; then wait_until reserved_are db; fi
 Then the hold returns
 wait_until 20 reserved_are db db-0
 pause_for 60
