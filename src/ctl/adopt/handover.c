@@ -267,7 +267,9 @@ int handover_finish(struct adoption *adoption, const struct sight *sight, enum t
         *ret = wait_for_controller(adoption, phrase);
         return 0;
     }
-    r = cleanup_delete_helper_pod(adoption, &any, err);
+    r = adoption_unmark_pods(adoption, sight, &any, err);
+    if (r == 0 && !any)
+        r = cleanup_delete_helper_pod(adoption, &any, err);
     if (r < 0 || any)
         return r;
     /* The older backup goes first, or a rerun would take it for the current one. */

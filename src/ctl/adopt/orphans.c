@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Checks that admission lets the pods be orphaned (volume/orphan_check.h). Keeps Argo CD from pruning the
- * pods and revisions while they have no owner (volume/claim_protection.h). */
+ * pods and revisions while they have no owner (volume/claim_protection.h). An undo has a moment without
+ * either set, so it also marks the pods against a deployment with too few replicas (volume/orphan_mark.h). */
 #include "ctl/adopt/internal.h"
 
 #include "ctl/shared/admission.h"
 #include "ctl/shared/errors.h"
 #include "volume/claim_protection.h"
 #include "volume/orphan_check.h"
+#include "volume/orphan_mark.h"
 
 enum { ROUNDS_MAX = 10 };
 
@@ -71,12 +73,18 @@ int adoption_try_orphans(struct adoption *adoption, const struct sight *sight, e
     return 0;
 }
 
-static void warn(const struct adoption *adoption, const char *why)
+static bool is_neoset(const cJSON *owner)
+{
+    return str_equal(json_str(owner, "kind"), "NeoSet");
+}
+
+static void warn(const struct adoption *adoption, const cJSON *owner, const char *why)
 {
     warnings_printf(&adoption->wanted->server->warnings,
-                    "Argo CD could prune pods or revisions of %s while they have no owner, because they "
+                    "Argo CD could prune pods or revisions of %s while they have no owner, %sbecause they "
                     "cannot be annotated: %s",
-                    adoption->wanted->name, why);
+                    adoption->wanted->name,
+                    is_neoset(owner) ? "or a deployment with fewer replicas could delete pods, " : "", why);
 }
 
 /* If a patch is rejected, the other objects still get their annotations. But no further round follows,
@@ -85,15 +93,18 @@ static int protect_list(struct adoption *adoption, enum kube_resource resource, 
                         const cJSON *owner, bool *ret_any, struct error **err)
 {
     JSON_EACH (object, list) {
-        cJSON *patch = orphan_protection_patch(object, owner);
+        bool marks = resource == KUBE_POD && is_neoset(owner);
+        cJSON *patch = marks ? orphan_mark_begin_patch(object, owner, ORPHAN_MARK_UNDO)
+                             : orphan_protection_patch(object, owner);
         if (!patch)
             continue;
         *ret_any = true;
         const char *name = kube_object_name(object);
         struct step_request *request =
             adoption_step(adoption, STEP_PATCH_METADATA, resource, name, object, "protect",
-                          xasprintf("%s %s annotated so that Argo CD does not prune it",
-                                    resource == KUBE_POD ? "pod" : "revision", name));
+                          xasprintf("%s %s annotated so that Argo CD does not prune it%s",
+                                    resource == KUBE_POD ? "pod" : "revision", name,
+                                    marks ? ", and no deployment deletes it" : ""));
         request->body = patch;
         CLEANUP_ERROR struct error *own = NULL;
         int r = adoption_send_protection(adoption, owner, request, &own);
@@ -101,7 +112,7 @@ static int protect_list(struct adoption *adoption, enum kube_resource resource, 
         if (r < 0 && !is_rejected)
             return error_set(err, (enum error_code) - r, "%s", error_text(own));
         if (is_rejected && adoption->orphan_rounds < ROUNDS_MAX) {
-            warn(adoption, error_text(own));
+            warn(adoption, owner, error_text(own));
             adoption->orphan_rounds = ROUNDS_MAX;
         }
     }
@@ -119,6 +130,26 @@ int adoption_protect_orphans(struct adoption *adoption, const struct sight *sigh
     if (r == 0)
         r = protect_list(adoption, KUBE_REVISION, sight->revisions, owner, ret_any, err);
     if (r == 0 && *ret_any && ++adoption->orphan_rounds == ROUNDS_MAX)
-        warn(adoption, "another client or a webhook keeps removing the annotations");
+        warn(adoption, owner, "another client or a webhook keeps removing the annotations");
     return r;
+}
+
+int adoption_unmark_pods(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                         struct error **err)
+{
+    JSON_EACH (pod, sight->pods) {
+        cJSON *patch = orphan_mark_end_patch(pod, sight->set);
+        if (!patch)
+            continue;
+        *ret_any = true;
+        const char *name = kube_object_name(pod);
+        struct step_request *request =
+            adoption_step(adoption, STEP_PATCH_METADATA, KUBE_POD, name, pod, "unmark",
+                          xasprintf("pod %s no longer has the undo's mark", name));
+        request->body = patch;
+        int r = adoption_send_protection(adoption, sight->set, request, err);
+        if (r < 0)
+            return r;
+    }
+    return 0;
 }

@@ -138,7 +138,7 @@ static void take_sizes_and_pods_from_backup(struct converge *converge)
 static void discard_backup(struct converge *converge, enum error_code code, char *why)
 {
     CLEANUP_FREE char *cause = why;
-    if (choose_unmarking(converge) || choose_end_of_retention(converge))
+    if (choose_end_of_safeguards(converge))
         return;
     free(converge->result.deferred);
     converge->result.deferred =
@@ -445,7 +445,7 @@ static void choose_completing(struct converge *converge)
         converge_wait(converge, ADOPTION_POLL_US, phrase);
         return;
     }
-    if (choose_unmarking(converge) || choose_end_of_retention(converge) || is_refused_lagging(converge))
+    if (choose_end_of_safeguards(converge) || is_refused_lagging(converge))
         return;
     note_pod_comparison(converge);
     converge->recreation.is_complete = is_all_that_is_wanted(converge);

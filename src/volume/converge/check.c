@@ -85,10 +85,10 @@ static void fail_check(struct converge *converge, enum check_verdict verdict,
     CLEANUP_FREE char *remedy = is_by_rule
                                     ? advice_without_recreation(converge)
                                     : converge_permission_hint(converge, answer->http, answer->message);
-    end_after_retention(converge, code,
-                        xasprintf("StatefulSet %s: dry run failed while %s: %s%s%s%s: %s%s", converge->name,
-                                  converge_stage_text(converge->stage), cause, *fields ? ": " : "", fields,
-                                  hint, words, remedy));
+    end_after_safeguards(converge, code,
+                         xasprintf("StatefulSet %s: dry run failed while %s: %s%s%s%s: %s%s", converge->name,
+                                   converge_stage_text(converge->stage), cause, *fields ? ": " : "", fields,
+                                   hint, words, remedy));
 }
 
 /* The count of transient errors is not reset when one dry run passes. Each retry repeats the earlier dry

@@ -82,8 +82,8 @@ static void refuse(struct converge *converge, enum orphan_verdict verdict, const
         orphan_check_refusal(converge->snapshot->set, converge->object, verdict, rejection);
     CLEANUP_FREE char *advice = advice_without_recreation(converge);
     converge->pod_check.has_failed = true;
-    end_after_retention(converge, ERROR_REFUSED,
-                        xasprintf("StatefulSet %s cannot be recreated. %s%s", converge->name, why, advice));
+    end_after_safeguards(converge, ERROR_REFUSED,
+                         xasprintf("StatefulSet %s cannot be recreated. %s%s", converge->name, why, advice));
 }
 
 static void warn_of_override(struct converge *converge, const struct kube_answer *response)

@@ -48,7 +48,7 @@ static void warn_of_deployments(struct converge *converge)
 void check_policy_response(struct converge *converge, const struct kube_answer *response, int64_t)
 {
     bool is_denied = response->outcome == KUBE_REFUSED &&
-                     strstr(response->message, "ValidatingAdmissionPolicy '" ORPHAN_MARK_POLICY "'");
+                     strstr(response->message, "ValidatingAdmissionPolicy '" ORPHAN_MARK_CHECK_POLICY "'");
     converge->checks.policy = is_denied ? POLICY_IN_FORCE : POLICY_ABSENT;
     if (!is_denied)
         warn_of_deployments(converge);

@@ -34,7 +34,8 @@ static const struct safeguard {
     [CONVERGE_RETAIN] = {KUBE_CLAIM, "PVC", "has the Namespace as an owner, so that no scale-down deletes it",
                          SCALE_RISK},
     [CONVERGE_UNMARK_POD] = {KUBE_POD, "pod", "no longer has the resize's mark",
-                             "it keeps the annotation " ORPHAN_MARK_ANNOTATION},
+                             "it keeps the annotation " ORPHAN_MARK_ANNOTATION
+                             " and the label " ORPHAN_MARK_LABEL},
     [CONVERGE_END_RETENTION] = {KUBE_CLAIM, "PVC", "no longer has the Namespace as an owner", RETAINED_RISK},
 };
 
@@ -54,7 +55,7 @@ static cJSON *patch_of(const struct converge *converge, enum converge_stage stag
         return NULL;
     switch (stage) {
     case CONVERGE_PROTECT_POD:
-        return orphan_mark_begin_patch(object, snapshot->set);
+        return orphan_mark_begin_patch(object, snapshot->set, ORPHAN_MARK_RESIZE);
     case CONVERGE_UNMARK_POD:
         return orphan_mark_end_patch(object, snapshot->set);
     case CONVERGE_RETAIN:
@@ -153,11 +154,6 @@ bool choose_safeguard(struct converge *converge)
     return false;
 }
 
-bool choose_unmarking(struct converge *converge)
-{
-    return choose_in(converge, CONVERGE_UNMARK_POD, converge->snapshot->pods);
-}
-
 bool choose_end_of_retention(struct converge *converge)
 {
     const struct converge_snapshot *snapshot = converge->snapshot;
@@ -181,6 +177,12 @@ bool choose_end_of_retention(struct converge *converge)
     return false;
 }
 
+bool choose_end_of_safeguards(struct converge *converge)
+{
+    return choose_in(converge, CONVERGE_UNMARK_POD, converge->snapshot->pods) ||
+           choose_end_of_retention(converge);
+}
+
 void choose_leftover(struct converge *converge)
 {
     const struct converge_snapshot *snapshot = converge->snapshot;
@@ -196,10 +198,16 @@ void choose_leftover(struct converge *converge)
                      xstrdup("an interrupted resize had left the Namespace as an owner of PVCs"));
 }
 
-void end_after_retention(struct converge *converge, enum error_code code, char *why)
+static bool has_safeguards(const struct converge *converge)
 {
-    if (converge->checks.is_last && !converge->backup &&
-        retention_holds_any(converge->snapshot->claims, converge->name))
+    const struct converge_snapshot *snapshot = converge->snapshot;
+    return retention_holds_any(snapshot->claims, converge->name) ||
+           JSON_ANY(pod, snapshot->pods, orphan_mark_remains(pod, snapshot->set));
+}
+
+void end_after_safeguards(struct converge *converge, enum error_code code, char *why)
+{
+    if (converge->checks.is_last && !converge->backup && has_safeguards(converge))
         converge_end_after_cleanup(converge, code, why);
     else
         converge_end(converge, code, why);

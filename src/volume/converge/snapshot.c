@@ -78,7 +78,7 @@ static void choose_stage(struct converge *converge)
     } else if (backup && backup_is_of(backup, set)) {
         choose_undeleted(converge);
     } else if (converge->result.deferred) {
-        if (!choose_end_of_retention(converge))
+        if (!choose_end_of_safeguards(converge))
             converge_end(converge, converge->result.code, STEAL(converge->result.deferred));
     } else if (backup) {
         choose_after(converge);

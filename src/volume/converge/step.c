@@ -97,7 +97,7 @@ static void take_rejected(struct converge *converge, int http, const char *words
     CLEANUP_FREE char *resume = converge->mode.is_controller
                                     ? xstrdup("")
                                     : xasprintf(", then run `neosetctl continue -n %s`", converge->namespace);
-    end_after_retention(
+    end_after_safeguards(
         converge, http == 403 ? ERROR_FORBIDDEN : ERROR_FAILED,
         xasprintf("StatefulSet %s: request rejected while %s: %s%s; nothing is lost: fix the cause%s",
                   converge->name, stage->text, words, hint, resume));

@@ -116,13 +116,15 @@ def with_option($option):
     | if ([split(",")[] | sub("\\A[ \\t\\r\\n]+"; "") | sub("[ \\t\\r\\n]+\\z"; "") | select(startswith($key))][0]) == $option then .
       elif . == "" then $option else $option + "," + . end;
 
-# The patch that adds $mark and the annotations of claim_protection.h, if the object lacks any.
-def protection(more; $mark):
-    .metadata | (.annotations // {}) as $old
+# The patch that adds the annotations of claim_protection.h and of $mark, and the $labels, if the object lacks any.
+def protection(more; $mark; $labels):
+    .metadata | (.annotations // {}) as $old | (.labels // {}) as $old_labels
     | ($old + $mark | .["argocd.argoproj.io/sync-options"] |= (more | with_option("Prune=false"))
         | .["argocd.argoproj.io/compare-options"] |= with_option("IgnoreExtraneous")
         | with_entries(select(.value != $old[.key]))) as $new
-    | select($new != {}) | {metadata: {uid, resourceVersion, annotations: $new}} | tojson;
+    | ($labels | with_entries(select(.value != $old_labels[.key]))) as $new_labels
+    | select($new + $new_labels != {})
+    | {metadata: ({uid, resourceVersion} + ({annotations: $new, labels: $new_labels} | with_entries(select(.value != {}))))} | tojson;
 
 # The uid and resourceVersion are preconditions, so a PVC that changed since it was read is not patched.
 def patch($wanted):
@@ -231,7 +233,7 @@ def judge_claims($live; $claims; $plan):
                 | "PVC \(.metadata.name): the storage driver cannot provide \(request); its capacity is \(.status.capacity.storage // "unknown")"],
             retrying: [$declared.volumeClaimTemplates[] | (request | size) as $to | claims_named($declared.name; .metadata.name; $claims)[]
                 | "PVC \(.metadata.name): \(retry_message)\(excess_note($to))"],
-            unprotected: [$claims[] | select(.metadata.deletionTimestamp == null) | [.metadata.name] + (protection(with_option("Delete=false"); {}) | [.])],
+            unprotected: [$claims[] | select(.metadata.deletionTimestamp == null) | [.metadata.name] + (protection(with_option("Delete=false"); {}; {}) | [.])],
             says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + owner_notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 
@@ -267,7 +269,8 @@ def judge($live; $all):
   (.[] | select(.outcome == "grow") | .name as $name | .live.metadata.uid as $uid | $dependents[].items[]
     | select(.metadata.deletionTimestamp == null and any(.metadata.ownerReferences[]?; .uid == $uid))
     | (if .kind == "Pod" then {"apps.neo.io/orphaned-for-resize": $name} else {} end) as $mark
-    | ["orphan", .metadata.name] + (protection(.; $mark) | [.])),
+    | (if .kind == "Pod" then {"apps.neo.io/orphaned-for": "resize"} else {} end) as $labels
+    | ["orphan", .metadata.name] + (protection(.; $mark; $labels) | [.])),
   (.[] | select(.outcome == "grow") | .name as $name | .live
     | if .metadata.deletionTimestamp then ["gone", $name, .metadata.uid]
       else ["set", $name, .metadata.uid, (.metadata.generation // 0 | tostring)] end)

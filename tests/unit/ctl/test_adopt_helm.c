@@ -15,9 +15,9 @@
     "protect pvc/data-db-0; " PROTECT_ORPHANS "create neoset; " BACK_UP                                      \
     "orphan sts; patch neoset; patch neoset; patch neoset; "
 #define UNDO_WRITES                                                                                          \
-    "protect revision; " BACK_UP                                                                             \
-    "orphan neoset; delete revision; create sts; patch pod/db-0; patch sts; patch sts; " DROP_BACKUP         \
-        DROP_BACKUP
+    "patch pod/db-0; protect revision; " BACK_UP                                                             \
+    "orphan neoset; delete revision; create sts; patch pod/db-0; patch sts; patch sts; patch "               \
+    "pod/db-0; " DROP_BACKUP DROP_BACKUP
 #define ADOPTED "neoset/db adopted|completed." NOTHING_LOST
 #define CLIENT_SIDE "Helm deploys StatefulSet db without server-side apply"
 #define UPGRADE "`helm upgrade r CHART -n default YOUR_FLAGS"

@@ -11,8 +11,9 @@ static const struct table with_neoset = {run_adopt, CLUSTER CREATE_NEOSET DB_SPE
 #define LABEL "patch pod/db-0; "
 #define STRATEGY "patch sts; "
 #define MANAGERS "patch sts; "
+#define UNMARK "patch pod/db-0; "
 /* The pod gets the StatefulSet's revision label before that leaves OnDelete. */
-#define HAND_OVER CREATE LABEL STRATEGY MANAGERS DROP_BACKUP
+#define HAND_OVER CREATE LABEL STRATEGY MANAGERS UNMARK DROP_BACKUP
 #define FINISH "delete revision; " HAND_OVER
 #define REST BACK_UP DELETE FINISH
 #define ALL PROTECT_ORPHANS REST
@@ -152,7 +153,7 @@ static void the_statefulset_is_created_once_the_neoset_is_gone(void **state)
     static const struct row rows[] = {
         {DELETED UNDO, DONE, FINISH, UNDONE},
         {"from get neoset: respond metadata: {managedFields: null};" UNDO, DONE,
-         PROTECT_ORPHANS BACK_UP DELETE "delete revision; " CREATE LABEL STRATEGY DROP_BACKUP, UNDONE},
+         PROTECT_ORPHANS BACK_UP DELETE "delete revision; " CREATE LABEL STRATEGY UNMARK DROP_BACKUP, UNDONE},
         {DELETED "delete pod/db-0 gracePeriodSeconds: 0;" UNDO, REFUSED, "",
          "may have been deleted on purpose"},
         {"gc off;" UNDO BRIEFLY, TIMED_OUT, PROTECT_ORPHANS BACK_UP DELETE,
@@ -242,7 +243,8 @@ static void a_statefulset_gets_no_work_that_needs_the_neosets_safeguards(void **
     "name: db, uid: x}]};"
 #define HOOK_POD POD("db-hook-x", "labels: {apps.neo.io/hook-for: db}")
 #define UP_TO_THE_CREATE "at create sts: reject 403;" UNDO, FAILED, "delete revision; create sts 403; ", ""
-#define END STRATEGY MANAGERS DROP_BACKUP
+#define END STRATEGY MANAGERS UNMARK DROP_BACKUP
+#define END_WITHOUT_POD STRATEGY MANAGERS DROP_BACKUP
 
 static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
 {
@@ -254,7 +256,7 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
         {DELETED PODS_HAVE("metadata: {name: other}") REFUSES("deleted on purpose")},
         {TWO_PODS "controller off;" SPEC("replicas: 1") DELETED UP_TO_THE_CREATE},
         {"controller off; at orphan*: delete pod/db-0 gracePeriodSeconds: 0;" UNDO, DONE,
-         PROTECT_ORPHANS BACK_UP DELETE "delete revision; " CREATE END, ""},
+         PROTECT_ORPHANS BACK_UP DELETE "delete revision; " CREATE END_WITHOUT_POD, ""},
         {DELETED RUNS_OLDER PODS_HAVE("status: {phase: Failed}") UP_TO_THE_CREATE},
         {DELETED RUNS_OLDER
          "from list revision: respond data: {status: {updateRevision: older}};" UP_TO_THE_CREATE},
@@ -267,7 +269,8 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
         {DELETED "at delete revision: " TOUCH("revision") ";" UNDO, DONE, "delete revision 409; " FINISH,
          UNDONE},
         {DELETED HOLD("pod/db-0") "; at create sts: delete pod/db-0;" UNDO, DONE,
-         "delete revision; " CREATE "patch pod/db-0; " END, "the StatefulSet will replace it|!labelled with"},
+         "delete revision; " CREATE "patch pod/db-0; " END_WITHOUT_POD,
+         "the StatefulSet will replace it|!labelled with"},
         {CREATED POD("a", "labels: {app: db}, finalizers: [example.com/hold]") "delete pod/a;" UNDO, DONE,
          LABEL END, ""},
 
@@ -292,7 +295,7 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
          "another client changed the template"},
         {SPEC("updateStrategy: {partition: 3}") "wait 1;" UNDO "; show sts", DONE, ALL, "\"partition\":3"},
         {LABELLED PODS_HAVE(TERMINATING) "from get sts: respond status: {updatedReplicas: 0};" UNDO, DONE,
-         END, ""},
+         END_WITHOUT_POD, ""},
         {SPEC("updateStrategy: {partition: 3}") "wait 1;" LABELLED
                                                 "patch sts spec: {updateStrategy: {type: RollingUpdate, "
                                                 "rollingUpdate: {partition: 7}}}; "
@@ -300,22 +303,40 @@ static void the_statefulset_neither_restarts_nor_deletes_a_pod(void **state)
          DONE, END, "\"partition\":7"},
         {LABELLED "from list revision: respond data: {metadata: {managedFields: []}, spec: {updateStrategy: "
                   "null}};" UNDO "; show sts",
-         DONE, STRATEGY DROP_BACKUP, "\"type\":\"RollingUpdate\""},
+         DONE, STRATEGY UNMARK DROP_BACKUP, "\"type\":\"RollingUpdate\""},
         {STRATEGY_SET "from get sts: respond metadata: {managedFields: [{manager: neosetctl, operation: "
                       "Apply, fieldsV1: {'f:spec': {}}}]};" UNDO,
-         DONE, DROP_BACKUP, UNDONE},
+         DONE, UNMARK DROP_BACKUP, UNDONE},
 
         /* What neoset-controller would have done. */
         {CREATED CLOSED_GATE UNDO, DONE, "patch pod/db-0/status; " LABEL END, UNDONE},
         {CREATED CLOSED_GATE "at patch pod*: reject 403;" UNDO, FAILED, "patch pod/db-0/status 403; ", ""},
         {LABELLED HOOK_POD "at delete pod*: " TOUCH("pod/db-hook-x") "; wait 10;" UNDO, DONE,
-         STRATEGY MANAGERS "delete pod/db-hook-x 409; delete pod/db-hook-x; " DROP_BACKUP,
+         STRATEGY MANAGERS UNMARK "delete pod/db-hook-x 409; delete pod/db-hook-x; " DROP_BACKUP,
          "!helper pod*helper pod"},
-        {LABELLED "at patch sts > patch sts > list pod > list pod: reject 403;" UNDO, FAILED,
-         STRATEGY MANAGERS, "403"},
-        {LABELLED HOOK_POD UNDO, DONE, STRATEGY MANAGERS "delete pod/db-hook-x; " DROP_BACKUP, ""},
+        {LABELLED "at patch pod/db-0 > list pod > list pod: reject 403;" UNDO, FAILED,
+         STRATEGY MANAGERS UNMARK, "403"},
+        {LABELLED HOOK_POD UNDO, DONE, STRATEGY MANAGERS UNMARK "delete pod/db-hook-x; " DROP_BACKUP, ""},
         {LABELLED HOOK_POD "at delete pod*: reject 403;" UNDO, FAILED,
-         STRATEGY MANAGERS "delete pod/db-hook-x 403; ", ""},
+         STRATEGY MANAGERS UNMARK "delete pod/db-hook-x 403; ", ""},
+    };
+    check_rows(&with_neoset, rows, ARRAY_SIZE(rows));
+}
+
+static void the_pods_are_marked_until_the_statefulset_has_them(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {"gc off;" UNDO BRIEFLY "; show pod/db-0", TIMED_OUT, PROTECT_ORPHANS BACK_UP DELETE,
+         "\"apps.neo.io/orphaned-for\":\"undo\"|\"apps.neo.io/orphaned-for-resize\":\"db\""},
+        {UNDO "; show pod/db-0", DONE, ALL, "\"name\":\"db-0\"|!orphaned-for"},
+        {"at protect pod*: reject 403;" UNDO, DONE,
+         "protect pod/db-0 403; protect revision; " BACK_UP DELETE
+         "delete revision; " CREATE LABEL END_WITHOUT_POD,
+         "Warning: *a deployment with fewer replicas could delete pods"},
+        {LABELLED "at patch pod*: " TOUCH("pod/db-0") ";" UNDO, DONE,
+         STRATEGY MANAGERS "patch pod/db-0 409; " UNMARK DROP_BACKUP, ""},
+        {LABELLED "at patch pod*: reject 403;" UNDO, FAILED, STRATEGY MANAGERS "patch pod/db-0 403; ", "403"},
     };
     check_rows(&with_neoset, rows, ARRAY_SIZE(rows));
 }
@@ -341,7 +362,8 @@ static void the_statefulsets_own_backup_counts_or_else_the_newest(void **state)
          "nothing to undo"},
         {ADOPT ";" ORPHAN("neoset") "; wait 1;" PODS_HAVE("metadata: {name: db-1}")
              REFUSES("db-1 is not among the replicas")},
-        {ADOPT ";" ORPHAN("neoset") "; wait 1;" UNDO, DONE, FINISH,
+        {ADOPT ";" ORPHAN("neoset") "; wait 1;" UNDO, DONE,
+         "delete revision; " CREATE LABEL STRATEGY MANAGERS DROP_BACKUP,
          "StatefulSet db owns the pods again|" UNDONE},
     };
     check_rows(&with_statefulset, rows, ARRAY_SIZE(rows));
@@ -376,7 +398,7 @@ static void beside_a_statefulset_only_an_unused_neoset_is_deleted(void **state)
         {"gc off;" ORPHANED UNDO BRIEFLY, TIMED_OUT, "", "waiting: *StatefulSet"},
         {BEGUN HOLD("sts") "; delete sts;" UNDO, FAILED, "", "ALARM: StatefulSet db"},
         {HOLD("sts") "; delete sts;" UNDO, ERROR_NOT_FOUND, "", "no NeoSet db"},
-        {ADOPT "; wait 1;" UNDO, DONE, "protect revision; " REST DROP_BACKUP,
+        {ADOPT "; wait 1;" UNDO, DONE, "patch pod/db-0; protect revision; " REST DROP_BACKUP,
          "backup *ControllerRevision db-kept|" UNDONE},
     };
     check_rows(&with_statefulset, rows, ARRAY_SIZE(rows));
@@ -398,6 +420,7 @@ int main(void)
         cmocka_unit_test(the_statefulset_is_created_once_the_neoset_is_gone),
         cmocka_unit_test(a_statefulset_gets_no_work_that_needs_the_neosets_safeguards),
         cmocka_unit_test(the_statefulset_neither_restarts_nor_deletes_a_pod),
+        cmocka_unit_test(the_pods_are_marked_until_the_statefulset_has_them),
         cmocka_unit_test(the_statefulsets_own_backup_counts_or_else_the_newest),
         cmocka_unit_test(beside_a_statefulset_only_an_unused_neoset_is_deleted),
         cmocka_unit_test(a_rejected_request_stops_the_undo_and_loses_nothing),

@@ -85,8 +85,12 @@ static const char set_text[] =
 #define PROTECTED_ORPHAN                                                                                     \
     "{'metadata':{'annotations':{'argocd.argoproj.io/sync-options':'Prune=false','argocd.argoproj.io/"       \
     "compare-options':'IgnoreExtraneous'}}}"
-#define MARKED_POD "{'metadata':{'annotations':{'" ORPHAN_MARK_ANNOTATION "':'db'}}}"
-#define UNMARKED_POD "{'metadata':{'annotations':{'" ORPHAN_MARK_ANNOTATION "':null}}}"
+#define MARKED_POD                                                                                           \
+    "{'metadata':{'annotations':{'" ORPHAN_MARK_ANNOTATION "':'db'},'labels':{'" ORPHAN_MARK_LABEL           \
+    "':'resize'}}}"
+#define UNMARKED_POD                                                                                         \
+    "{'metadata':{'annotations':{'" ORPHAN_MARK_ANNOTATION "':null},'labels':{'" ORPHAN_MARK_LABEL "':null}" \
+    "}}"
 
 static inline void add_pod(struct scene *scene, const char *name, const char *patch)
 {
@@ -216,7 +220,7 @@ static inline void answer_policy_check(struct scene *scene)
     if (scene->has_policy)
         answer(scene, 403,
                "{\"kind\":\"Status\",\"reason\":\"Forbidden\",\"message\":\"ValidatingAdmissionPolicy "
-               "'neoset-keep-pods' with binding 'neoset-keep-pods' denied request: in force\"}");
+               "'neoset-keep-pods-check' with binding 'neoset-keep-pods-check' denied request: in force\"}");
     else
         answer(scene, 409, "{\"kind\":\"Status\",\"reason\":\"AlreadyExists\",\"message\":\"exists\"}");
 }

@@ -288,6 +288,8 @@ run_scenes() {
     expect "only its own pods are annotated" 0 '["Prune=false",null]' "$BOTH delete db"
     jq -c '[.pods[].metadata.annotations["apps.neo.io/orphaned-for-resize"]]' "$run/state.json" >>"$run/out"
     expect "and marked for the admission policy" 0 '["db",null]' "$BOTH delete db"
+    jq -c '[.pods[].metadata.labels["apps.neo.io/orphaned-for"]]' "$run/state.json" >>"$run/out"
+    expect "and labelled, so that the policy selects them" 0 '["resize",null]' "$BOTH delete db"
     scene denied-pod "$all"
     jq -c '.pods = [("denied", "next") | {metadata: {name: ., uid: ., resourceVersion: "7", ownerReferences: [{uid: "uid-set"}]}}]' \
         "$run/state.json" >"$run/new" && mv "$run/new" "$run/state.json"

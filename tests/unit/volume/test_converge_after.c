@@ -216,6 +216,7 @@ static void what_another_keeps_is_dropped_when_his_delete_cannot_come_any_more(v
            "step':{}}}}}]}}");
     apply(scene);
     look(scene);
+    unmark_pods(scene);
     expect(scene, CONVERGE_CLEAN);
     const cJSON *metadata = json_get(scene->turn.step->body, "metadata");
     assert_int_equal(cJSON_GetArraySize(json_get(metadata, "managedFields")), 1);
@@ -264,6 +265,7 @@ static void a_delete_that_is_refused_ends_it_without_a_kept_manifest(void **stat
     expect_drop_of_what_never_went(scene);
     apply(scene);
     look(scene);
+    unmark_pods(scene);
     expect_end(scene, ERROR_FAILED, "cannot delete StatefulSet db: the server's words");
 }
 
@@ -279,11 +281,12 @@ static void a_set_that_keeps_changing_is_given_up(void **state)
         expect_drop_of_what_never_went(scene);
         apply(scene);
         look(scene);
-        if (scene->turn.stage == CONVERGE_END)
+        if (scene->turn.stage == CONVERGE_UNMARK_POD)
             break;
         prove(scene);
         apply(scene);
     }
+    unmark_pods(scene);
     expect_end(scene, ERROR_FAILED, "keeps changing: gave up after 10 attempts");
 }
 

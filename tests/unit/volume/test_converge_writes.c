@@ -55,6 +55,7 @@
 #define DROP_BACKUP "delete db-kept-u1-abcde; "
 #define REPLACE "check; " BACK_UP "; orphan-delete db; create with data=2Gi; restore-managers db; "
 #define RECREATE REPLACE DROP_BACKUP
+#define UNMARK "unmark db-0; unmark db-1; "
 
 #define FAILS(pattern) .code = ERROR_FAILED, .says = (pattern)
 #define REFUSES(pattern) .code = ERROR_REFUSED, .says = (pattern)
@@ -229,13 +230,17 @@ TABLE(the_pods_are_marked_while_they_have_no_owner)
 {
     static const struct resize_row rows[] = {
         {"a resize", POD(0, NOT_MARKED) POD(1, UNANNOTATED), .shows_unmarking = true,
-         .actions = EXPAND "annotate db-0; annotate db-1; " REPLACE "unmark db-0; unmark db-1; " DROP_BACKUP},
+         .actions = EXPAND "annotate db-0; annotate db-1; " REPLACE UNMARK DROP_BACKUP},
         {"a GitLabCore", POD(0, NOT_MARKED), CONTROLLER, .shows_unmarking = true,
-         .actions = EXPAND "annotate db-0; " REPLACE "unmark db-0; unmark db-1; " DROP_BACKUP},
+         .actions = EXPAND "annotate db-0; " REPLACE UNMARK DROP_BACKUP},
+        {"a mark without the label", POD(0, "metadata: {labels: {" ORPHAN_MARK_LABEL ": null}}"),
+         .actions = EXPAND "annotate db-0; " RECREATE},
+        {"cancelled before the backup", NO_MANIFEST, MODE(CANCEL), .actions = UNMARK},
+        {"a Job's marks stay", .cluster = MANIFEST("1Gi")},
         {"the mark is rejected", POD(0, NOT_MARKED), .rejected = "annotate db-0",
          .actions = EXPAND "annotate db-0; " RECREATE, .warns = "pod db-0*fewer replicas delete it*"},
         {"its removal is rejected", .shows_unmarking = true, .rejected = "unmark db-0",
-         .actions = EXPAND REPLACE "unmark db-0; unmark db-1; " DROP_BACKUP,
+         .actions = EXPAND REPLACE UNMARK DROP_BACKUP,
          .warns = "pod db-0*keeps the annotation " ORPHAN_MARK_ANNOTATION "*"},
     };
     run_resizes(rows, ARRAY_SIZE(rows));
@@ -767,11 +772,12 @@ TABLE(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them)
          .actions = EXPAND RETAIN REPLACE "release data-db-0; wait 180s; " DROP_BACKUP,
          .warns = "*unfinished scale-down*"},
         {"the backup is rejected", SET(WHEN_SCALED), .rejected = BACK_UP,
-         .actions = EXPAND RETAIN "check; " BACK_UP "; " RELEASE, .code = ERROR_FORBIDDEN},
-        {"the same, with Retain", .rejected = BACK_UP, .actions = EXPAND "check; " BACK_UP "; ",
+         .actions = EXPAND RETAIN "check; " BACK_UP "; " UNMARK RELEASE, .code = ERROR_FORBIDDEN},
+        {"the same, with Retain", .rejected = BACK_UP, .actions = EXPAND "check; " BACK_UP "; " UNMARK,
          .code = ERROR_FORBIDDEN},
         {"the delete is rejected", SET(WHEN_SCALED), .rejected = "orphan-delete db",
-         .actions = EXPAND RETAIN "check; " BACK_UP "; orphan-delete db; patch db; " DROP_BACKUP RELEASE,
+         .actions =
+             EXPAND RETAIN "check; " BACK_UP "; orphan-delete db; patch db; " DROP_BACKUP UNMARK RELEASE,
          FAILS("cannot delete*")},
         {"the create is rejected", SET(WHEN_SCALED), .rejected = "create with data=2Gi",
          .actions = EXPAND RETAIN "check; " BACK_UP "; orphan-delete db; create with data=2Gi; ",
@@ -791,8 +797,8 @@ TABLE(the_next_run_cleans_up_after_an_interrupted_one)
 {
     static const struct resize_row rows[] = {
         {"with the old size", MANIFEST("1Gi") MARKED BOTH_PVCS(RETAINED), .actions = RELEASE "unmark db; "},
-        {"cancelled", NO_MANIFEST MARKED BOTH_PVCS(RETAINED), MODE(CANCEL), .actions = RELEASE "unmark db; ",
-         .says = "*keeps its sizes*cleaned up"},
+        {"cancelled", NO_MANIFEST MARKED BOTH_PVCS(RETAINED), MODE(CANCEL),
+         .actions = UNMARK RELEASE "unmark db; ", .says = "*keeps its sizes*cleaned up"},
         {"a plan", MANIFEST("1Gi") MARKED BOTH_PVCS(RETAINED), MODE(PLAN)},
         {"another set's retention", .cluster = NO_MANIFEST BOTH_PVCS(RETAINED_FOR("mq", ""))},
         {"a PVC that has lost its labels",
@@ -831,10 +837,11 @@ TABLE(a_leftover_owner_is_removed_only_while_nothing_needs_it)
 TABLE(the_controller_ends_only_a_retention_for_declared_sizes)
 {
     static const struct resize_row rows[] = {
-        {"an earlier leader's", NO_MANIFEST BOTH_PVCS(FOR_SIZES("db")), MODE(DECLARED), .actions = RELEASE},
+        {"an earlier leader's", NO_MANIFEST BOTH_PVCS(FOR_SIZES("db")), MODE(DECLARED),
+         .actions = UNMARK RELEASE},
         {"a command's", NO_MANIFEST BOTH_PVCS(RETAINED), MODE(DECLARED)},
         {"a command has taken one over", NO_MANIFEST PVC(0, RETAINED) PVC(1, FOR_SIZES("db")), MODE(DECLARED),
-         .actions = "release data-db-1; "},
+         .actions = UNMARK "release data-db-1; "},
         {"beside another set's", NO_MANIFEST PVC(0, RETAINED) PVC(x, FOR_SIZES("mq")), MODE(DECLARED)},
         {"beside a stalled scale-down", NO_MANIFEST PVC(0, RETAINED) PVC(2, FOR_SIZES("db")) POD(2, ""),
          MODE(DECLARED)},

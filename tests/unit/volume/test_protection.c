@@ -100,6 +100,8 @@ TABLE(an_object_that_the_delete_would_not_orphan_is_not_annotated)
 /* --- the mark for the admission policy --- */
 
 #define MARK(value) "annotations: {" ORPHAN_MARK_ANNOTATION ": " value "}"
+#define LABEL(value) "labels: {" ORPHAN_MARK_LABEL ": " value "}"
+#define UNMARKING "{metadata: {" MARK("null") ", " LABEL("null") "}}"
 #define OF(uid) "ownerReferences: [{uid: " uid ", controller: true}]"
 
 TABLE(only_the_statefulsets_own_live_pods_are_unmarked)
@@ -107,7 +109,8 @@ TABLE(only_the_statefulsets_own_live_pods_are_unmarked)
     static const struct {
         const char *pod, *patch;
     } rows[] = {
-        {"{metadata: {" OF("u1") ", " MARK("db") "}}", "{metadata: {" MARK("null") "}}"},
+        {"{metadata: {" OF("u1") ", " MARK("db") "}}", UNMARKING},
+        {"{metadata: {" OF("u1") ", " LABEL("undo") "}}", UNMARKING},
         {"{metadata: {" OF("u1") "}}", NULL},
         {"{metadata: {" MARK("db") "}}", NULL},
         {"{metadata: {" OF("u2") ", " MARK("db") "}}", NULL},
@@ -125,10 +128,24 @@ TABLE(the_mark_comes_with_the_annotations_for_argo_cd)
     CLEANUP_JSON cJSON *set = row_parse("{metadata: {name: db, uid: u1}}");
     CLEANUP_JSON cJSON *own = row_parse("{metadata: {" OF("u1") "}}"),
                        *other = row_parse("{metadata: {" OF("u2") "}}");
-    CLEANUP_JSON cJSON *patch = orphan_mark_begin_patch(own, set);
+    CLEANUP_JSON cJSON *patch = orphan_mark_begin_patch(own, set, ORPHAN_MARK_RESIZE);
+    assert_string_equal(kube_object_label(patch, ORPHAN_MARK_LABEL), "resize");
     assert_string_equal(kube_object_annotation(patch, ORPHAN_MARK_ANNOTATION), "db");
     assert_string_equal(kube_object_annotation(patch, "argocd.argoproj.io/sync-options"), "Prune=false");
-    assert_null(orphan_mark_begin_patch(other, set));
+    assert_null(orphan_mark_begin_patch(other, set, ORPHAN_MARK_RESIZE));
+}
+
+/* A resize Job leaves its mark on the pods, and one of version 0.14 wrote no label. */
+TABLE(an_earlier_mark_gets_the_label_of_this_purpose)
+{
+    static const char *const pods[] = {"{metadata: {" OF("u1") ", " MARK("db") "}}",
+                                       "{metadata: {" OF("u1") ", " MARK("db") ", " LABEL("resize") "}}"};
+    CLEANUP_JSON cJSON *set = row_parse("{metadata: {name: db, uid: u1}}");
+    EACH (text, pods, ARRAY_SIZE(pods)) {
+        CLEANUP_JSON cJSON *pod = row_parse(*text),
+                           *patch = orphan_mark_begin_patch(pod, set, ORPHAN_MARK_UNDO);
+        assert_string_equal(kube_object_label(patch, ORPHAN_MARK_LABEL), "undo");
+    }
 }
 
 /* --- the Namespace as an owner --- */
@@ -240,6 +257,7 @@ int main(void)
         cmocka_unit_test(an_object_that_the_delete_would_not_orphan_is_not_annotated),
         cmocka_unit_test(only_the_statefulsets_own_live_pods_are_unmarked),
         cmocka_unit_test(the_mark_comes_with_the_annotations_for_argo_cd),
+        cmocka_unit_test(an_earlier_mark_gets_the_label_of_this_purpose),
         cmocka_unit_test(only_when_scaled_delete_needs_the_retention),
         cmocka_unit_test(the_namespace_joins_the_owners_of_each_replicas_pvc),
         cmocka_unit_test(a_command_takes_over_the_controllers_retention),
