@@ -7,11 +7,16 @@
  * restarts, up to ANEW_MAX times. The last attempt is not paginated, so it cannot expire. */
 enum { CHUNKS_MAX = 10000, ANEW_MAX = 3 };
 
+/* Objects in a page. A filtered list keeps little, so one page is most of its memory. */
+#define PAGE "500"
+#define FILTERED_PAGE "50"
+
 struct kube_list {
     struct kube_client *client;
     enum kube_resource resource;
     char *namespace, *selector;
     const char *accept; /* NULL: whole objects */
+    struct kube_list_filter filter;
     int64_t timeout_us;
     struct kube_call *call;
     cJSON *items;
@@ -29,10 +34,15 @@ static void list_free(struct kube_list *list)
 }
 
 /* Moves the items, because a copy would double the memory of a large list. */
-static void take_items(cJSON *all, cJSON *items)
+static void take_items(struct kube_list *list, cJSON *items)
 {
-    while (items->child)
-        json_append_item(all, cJSON_DetachItemViaPointer(items, items->child));
+    while (items->child) {
+        cJSON *item = cJSON_DetachItemViaPointer(items, items->child);
+        if (!list->filter.keeps || list->filter.keeps(item, list->filter.context))
+            json_append_item(list->items, item);
+        else
+            json_delete(item);
+    }
 }
 
 static void ask(struct kube_list *list, const char *next);
@@ -54,7 +64,7 @@ static void answered(void *context, const struct kube_answer *answer)
     /* An empty metadata-only list has "items": null. */
     bool is_list = answer->outcome == KUBE_OK && (cJSON_IsArray(items) || cJSON_IsNull(items));
     if (is_list)
-        take_items(list->items, items);
+        take_items(list, items);
     const char *next = is_list ? json_str(answer->body, "metadata", "continue") : NULL;
     bool has_more = next && *next;
     if (answer->http == 410 && list->chunks > 0 && list->anew < ANEW_MAX) {
@@ -78,7 +88,7 @@ static void ask(struct kube_list *list, const char *next)
 {
     CLEANUP_FREE char *path = kube_path(list->resource, list->namespace, NULL, NULL);
     if (list->anew < ANEW_MAX)
-        kube_path_add_query(&path, "limit", "500");
+        kube_path_add_query(&path, "limit", list->filter.keeps ? FILTERED_PAGE : PAGE);
     if (list->selector)
         kube_path_add_query(&path, "labelSelector", list->selector);
     if (next)
@@ -92,8 +102,8 @@ static void ask(struct kube_list *list, const char *next)
 }
 
 static struct kube_list *start(struct kube_client *client, enum kube_resource resource, const char *accept,
-                               const char *namespace, const char *selector, int64_t timeout_us,
-                               kube_list_done *done, void *context)
+                               const char *namespace, const char *selector, struct kube_list_filter filter,
+                               int64_t timeout_us, kube_list_done *done, void *context)
 {
     struct kube_list *list = xcalloc(1, sizeof(*list));
     *list = (struct kube_list){.client = client,
@@ -101,6 +111,7 @@ static struct kube_list *start(struct kube_client *client, enum kube_resource re
                                .namespace = xstrdup_or_null(namespace),
                                .selector = xstrdup_or_null(selector),
                                .accept = accept,
+                               .filter = filter,
                                .timeout_us = timeout_us,
                                .items = json_new_array(),
                                .done = done,
@@ -113,14 +124,23 @@ struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource
                                   const char *namespace, const char *selector, int64_t timeout_us,
                                   kube_list_done *done, void *context)
 {
-    return start(client, resource, NULL, namespace, selector, timeout_us, done, context);
+    return start(client, resource, NULL, namespace, selector, (struct kube_list_filter){0}, timeout_us, done,
+                 context);
 }
 
 struct kube_list *kube_list_metadata_start(struct kube_client *client, enum kube_resource resource,
                                            const char *namespace, const char *selector, int64_t timeout_us,
                                            kube_list_done *done, void *context)
 {
-    return start(client, resource, KUBE_ACCEPT_METADATA_LIST, namespace, selector, timeout_us, done, context);
+    return start(client, resource, KUBE_ACCEPT_METADATA_LIST, namespace, selector,
+                 (struct kube_list_filter){0}, timeout_us, done, context);
+}
+
+struct kube_list *kube_list_filtered_start(struct kube_client *client, enum kube_resource resource,
+                                           const char *namespace, struct kube_list_filter filter,
+                                           int64_t timeout_us, kube_list_done *done, void *context)
+{
+    return start(client, resource, NULL, namespace, NULL, filter, timeout_us, done, context);
 }
 
 void kube_list_cancel(struct kube_list **list)

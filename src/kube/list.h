@@ -21,5 +21,17 @@ struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource
 struct kube_list *kube_list_metadata_start(struct kube_client *client, enum kube_resource resource,
                                            const char *namespace, const char *selector, int64_t timeout_us,
                                            kube_list_done *done, void *context);
+
+typedef bool kube_list_keeps(const cJSON *item, const void *context);
+struct kube_list_filter {
+    kube_list_keeps *keeps;
+    const void *context; /* borrowed until the list ends */
+};
+/* For a choice that no label selector can express. It reads the whole collection in small pages, and holds
+ * only the items that the filter keeps. */
+struct kube_list *kube_list_filtered_start(struct kube_client *client, enum kube_resource resource,
+                                           const char *namespace, struct kube_list_filter filter,
+                                           int64_t timeout_us, kube_list_done *done, void *context);
+
 /* Clears *list, which may be NULL. */
 void kube_list_cancel(struct kube_list **list);

@@ -31,6 +31,11 @@ bench-convert: ## (measure) check that the CPU time of neosetctl convert grows i
 	$(call with_deps,build,$(BUILD)/neosetctl)
 	@NEOSET_BUILD=$(BUILD) tests/bench/convert
 
+.PHONY: bench-crowded
+bench-crowded: ## (measure) the memory and CPU time of the volume commands in a crowded namespace
+	$(call with_deps,build,all)
+	@NEOSET_BUILD=$(BUILD) tests/bench/crowded
+
 .PHONY: bench-failover
 bench-failover: ## (measure) time the standby's first write after SIGTERM, SIGKILL and SIGSTOP (ROUNDS=3)
 	$(call with_deps,charts,all)

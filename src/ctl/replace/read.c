@@ -7,6 +7,7 @@
 #include "journal/history.h"
 #include "kube/object.h"
 #include "kube/spec_lists.h"
+#include "volume/related.h"
 
 enum kube_resource replace_core_resource(const char *kind, const char *plural)
 {
@@ -41,10 +42,11 @@ int replace_read(struct replace *replace, struct error **err)
     replace_forget(replace);
     ctl_leader_read(server, &replace->leader);
     int r = ctl_get_set(server, replace->set_name, &replace->object, err);
+    const struct kube_list_filter related = {volume_is_related_to_set, replace->set_name};
     if (r == 0)
-        r = ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", &replace->claims, err);
+        r = ctl_list_filtered(server, KUBE_CLAIM, related, "PVCs", &replace->claims, err);
     if (r == 0)
-        r = ctl_list(server, KUBE_POD, server->namespace, NULL, "pods", &replace->pods, err);
+        r = ctl_list_filtered(server, KUBE_POD, related, "pods", &replace->pods, err);
     if (r < 0)
         return r;
     const cJSON *pod = kube_object_find(replace->pods, replace->pod);

@@ -11,8 +11,8 @@
 struct replacement {
     const struct set_view *set;
     const cJSON *object;  /* the NeoSet */
-    const cJSON *pods;    /* every pod of the namespace */
-    const cJSON *claims;  /* every PVC of the namespace */
+    const cJSON *pods;    /* at least its pods, and every other that mounts one of its PVCs */
+    const cJSON *claims;  /* at least those that are named after it */
     const char *name;     /* of the pod, which may be missing */
     const cJSON *node;    /* the pod's Node; NULL if it has none, or the user may not get it */
     const cJSON *budgets; /* every PodDisruptionBudget of the namespace; NULL if the user may not list them */

@@ -302,6 +302,17 @@ int ctl_list(struct ctl_server *server, enum kube_resource resource, const char 
     return take_answer(&question, ret, err);
 }
 
+int ctl_list_filtered(struct ctl_server *server, enum kube_resource resource, struct kube_list_filter filter,
+                      const char *what, cJSON **ret, struct error **err)
+{
+    struct question question = {.env = server->env, .what = what};
+    struct kube_list *list = kube_list_filtered_start(server->client, resource, server->namespace, filter,
+                                                      server->timeout_us, listed, &question);
+    if (!wait_for_answer(server, &question))
+        kube_list_cancel(&list);
+    return take_answer(&question, ret, err);
+}
+
 int ctl_list_revisions(struct ctl_server *server, cJSON **ret, struct error **err)
 {
     CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);

@@ -7,6 +7,7 @@
 #include "cli/warnings.h"
 #include "ctl/shared/options.h"
 #include "kube/client.h"
+#include "kube/list.h"
 
 struct ctl_server {
     struct env *env;
@@ -65,6 +66,9 @@ int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret);
 /* Lists a collection page by page and returns all items as one array. The caller frees it. */
 int ctl_list(struct ctl_server *server, enum kube_resource resource, const char *namespace,
              const char *selector, const char *what, cJSON **ret, struct error **err);
+/* Lists the objects of the server's namespace that the filter keeps. */
+int ctl_list_filtered(struct ctl_server *server, enum kube_resource resource, struct kube_list_filter filter,
+                      const char *what, cJSON **ret, struct error **err);
 /* Lists the ControllerRevisions of the server's namespace. */
 int ctl_list_revisions(struct ctl_server *server, cJSON **ret, struct error **err);
 /* Lists the manifest backups of a namespace, or with NULL of all. */

@@ -71,6 +71,8 @@ bool drive_scope_take_set(struct drive *drive);
 bool drive_scope_suffices(struct drive *drive);
 /* The label selector for a list, or NULL. */
 const char *drive_scope_selector(const struct drive *drive, enum snapshot_part part);
+/* What to keep of a list without a selector. `keeps` is NULL if that is everything. */
+struct kube_list_filter drive_scope_filter(const struct drive *drive, enum snapshot_part part);
 
 /* drive.c */
 void drive_saw(struct drive *drive);

@@ -3,13 +3,17 @@
  * Which objects a snapshot lists. If each of many resizes in one namespace listed all of its pods and PVCs,
  * their cost would grow with the square of their number. So a drive that knows the other StatefulSets' names
  * lists by the StatefulSet's matchLabels. As soon as another workload's objects could change the proof that a
- * PVC is the StatefulSet's (decide/ownership.h), it lists everything for the rest of the run. */
+ * PVC is the StatefulSet's (decide/ownership.h), it lists everything for the rest of the run.
+ *
+ * `resize expand` and a plan of many StatefulSets list everything, but keep only the related pods and PVCs.
+ */
 #include "volume/converge/drive_internal.h"
 
 #include "kube/spec_lists.h"
 #include "volume/backup.h"
 #include "volume/decide/ownership.h"
 #include "volume/deploy/sizes.h"
+#include "volume/related.h"
 #include "volume/survey.h"
 
 bool drive_scope_take_set(struct drive *drive)
@@ -86,4 +90,17 @@ const char *drive_scope_selector(const struct drive *drive, enum snapshot_part p
         return drive->backup_selector ?: BACKUP_LABEL;
     return part == SNAPSHOT_REVISIONS || part == SNAPSHOT_PODS || part == SNAPSHOT_CLAIMS ? drive->selector
                                                                                           : NULL;
+}
+
+/* A whole resize is not filtered. Its pod list must be fresh at the delete, and small pages take longer. */
+struct kube_list_filter drive_scope_filter(const struct drive *drive, enum snapshot_part part)
+{
+    const struct converge_options *converge = &drive->options.converge;
+    if (part != SNAPSHOT_PODS && part != SNAPSHOT_CLAIMS)
+        return (struct kube_list_filter){0};
+    if (converge->goal.names_claims)
+        return (struct kube_list_filter){volume_is_related_to_claims, converge->goal.sizes};
+    if (converge->goal.only_expands || drive->options.shared_lists)
+        return (struct kube_list_filter){volume_is_related_to_set, converge->name};
+    return (struct kube_list_filter){0};
 }

@@ -64,6 +64,9 @@ static void only_the_pod_and_its_pvcs_are_deleted(void **state)
         {"run replace other-1 --yes", ERROR_NOT_FOUND, "", "no NeoSet other"},
         {"run replace db-2 --dry-run", REFUSED, "", "not one of the 2 replicas|!(--dry-run)"},
         {RELABEL ";" ASK, REFUSED, "", "lacks the NeoSet's labels|!delete   PVC"},
+        {"create pod/backup spec: {containers: [{name: a, image: a}], volumes: [{name: a, "
+         "persistentVolumeClaim: {claimName: log-db-1}}]};" REPLACE,
+         REFUSED, "", "the pod backup mounts the PVC log-db-1 too"},
         {"delete class/std;" REPLACE, REFUSED, "", "there is no StorageClass std"},
         {LEASE("") REPLACE, REFUSED, "", "no neoset-controller is active"},
         {"create node/lost; from list pod: respond spec: {nodeName: lost};" REPLACE, REFUSED, "",

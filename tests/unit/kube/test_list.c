@@ -22,6 +22,7 @@ struct scene {
     int fails_with; /* 0: 500 */
     int expires;    /* so many times the second chunk is not remembered any more */
     int chunk;      /* of the list that is being read */
+    struct kube_list_filter filter;
     /* What the owner was told: */
     int done;
     int count; /* of items; -1: none */
@@ -70,7 +71,10 @@ static void read_list(struct scene *scene)
     scene->env = env_sim_make(5);
     env_sim_http(scene->env, &ops, scene);
     scene->client = kube_client_make(scene->env, kube_config_of_url("http://api"));
-    kube_list_start(scene->client, KUBE_POD, "db", NULL, 10 * US_PER_S, on_done, scene);
+    if (scene->filter.keeps)
+        kube_list_filtered_start(scene->client, KUBE_POD, "db", scene->filter, 10 * US_PER_S, on_done, scene);
+    else
+        kube_list_start(scene->client, KUBE_POD, "db", NULL, 10 * US_PER_S, on_done, scene);
     env_sim_run_for(scene->env, 600 * US_PER_S);
     kube_client_free(scene->client);
     env_free(scene->env);
@@ -84,6 +88,19 @@ static void chunks_are_put_together(void **state)
     read_list(&scene);
     assert_int_equal(scene.count, 3);
     assert_int_equal(scene.asked, 3);
+}
+
+static bool has_another_name(const cJSON *item, const void *name)
+{
+    return !str_equal(json_str(item, "metadata", "name"), name);
+}
+
+static void a_filter_drops_items_of_any_chunk(void **state)
+{
+    (void)state;
+    struct scene scene = {.chunks = 3, .filter = {has_another_name, "p2"}};
+    read_list(&scene);
+    assert_int_equal(scene.count, 2);
 }
 
 static void a_chunk_that_fails_fails_the_list(void **state)
@@ -136,6 +153,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chunks_are_put_together),
+        cmocka_unit_test(a_filter_drops_items_of_any_chunk),
         cmocka_unit_test(a_chunk_that_fails_fails_the_list),
         cmocka_unit_test(a_list_that_is_forgotten_in_the_middle_is_begun_anew),
         cmocka_unit_test(a_list_that_is_always_forgotten_is_asked_for_in_one_piece),
