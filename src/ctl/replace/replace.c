@@ -247,6 +247,13 @@ static int stopped(const struct replace *replace, struct error **err)
         replace->last_wait ? replace->last_wait : "", replace->set_name, replace->server->namespace);
 }
 
+/* The PVCs are listed before the pods. So a pod that has just appeared may already have the new PVCs, and is
+ * evicted only if the next read shows it beside the old ones again. Until then there is nothing to check. */
+static bool is_eviction_due(const struct replace *replace)
+{
+    return replace_pod_to_evict(replace) && replace->is_same_pod;
+}
+
 static int drive(struct replace *replace, struct error **err)
 {
     /* The NeoSet is read before the pod, so its status may not yet show a hook that the new pod owes. The pod
@@ -256,7 +263,7 @@ static int drive(struct replace *replace, struct error **err)
         int r = settle(replace, err);
         if (r == 0)
             r = replace_read(replace, err);
-        if (r == 0 && has_writes_left(replace))
+        if (r == 0 && (replace_claim_to_delete(replace) || is_eviction_due(replace)))
             r = check(replace, err);
         if (r < 0)
             return r;
@@ -268,11 +275,9 @@ static int drive(struct replace *replace, struct error **err)
             r = set_mark(replace, err);
         } else if (replace_claim_to_delete(replace)) {
             r = submit(replace, STEP_DELETE, KUBE_CLAIM, replace_claim_to_delete(replace), err);
-        } else if (replace_pod_to_evict(replace)) {
-            /* The PVCs are listed before the pods. So a pod that has just appeared may already have the new
-             * PVCs, and is evicted only if the next read shows it beside the old ones again. */
-            r = replace->is_same_pod ? evict(replace, replace_pod_to_evict(replace), err) : 0;
-        } else if (wait) {
+        } else if (is_eviction_due(replace)) {
+            r = evict(replace, replace_pod_to_evict(replace), err);
+        } else if (wait && !replace_pod_to_evict(replace)) {
             say_wait(replace, wait);
             ctl_session_pause(&replace->session, POLL_US);
         }

@@ -207,6 +207,10 @@ static void each_write_passes_the_checks_again(void **state)
         {"at get pod/db-1: reject 404;" REPLACE, DONE, ALL, ""},
         /* The old PVCs are listed, and then the new pod. */
         {"at evict* > list pvc: delay 20000;" REPLACE, DONE, ALL, "3 pods and PVCs"},
+        /* The NeoSet was read while the pod was gone, too. */
+        {"at evict* > get neoset: respond status: {availableReplicas: 1}; at evict* > list pvc: delay "
+         "20000;" REPLACE,
+         DONE, ALL, "3 pods and PVCs"},
         {"at evict*: " RELABEL ";" REPLACE, DONE, ALL, ""},
         /* The checks last for five seconds. */
         {"at " LAST_DRY_RUN ": delay 4900 & " RELABEL ";" REPLACE, DONE, ALL, ""},
