@@ -775,6 +775,9 @@ TABLE(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them)
          .actions = EXPAND RETAIN "check; " BACK_UP "; " UNMARK RELEASE, .code = ERROR_FORBIDDEN},
         {"the same, with Retain", .rejected = BACK_UP, .actions = EXPAND "check; " BACK_UP "; " UNMARK,
          .code = ERROR_FORBIDDEN},
+        {"the same, with no pod of its own",
+         SET("spec: {replicas: 0}") "db-0: null," POD(1, "metadata: {ownerReferences: null, labels: null}"),
+         .rejected = BACK_UP, .actions = EXPAND "check; " BACK_UP "; ", .code = ERROR_FORBIDDEN},
         {"the delete is rejected", SET(WHEN_SCALED), .rejected = "orphan-delete db",
          .actions =
              EXPAND RETAIN "check; " BACK_UP "; orphan-delete db; patch db; " DROP_BACKUP UNMARK RELEASE,
