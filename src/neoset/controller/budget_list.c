@@ -48,15 +48,9 @@ void follow_budget_list(struct controller *controller, struct set_group *group,
                                  listed, list);
 }
 
-void follow_show_budget_list(struct set_state *state, struct neoset_snapshot *snapshot)
+void follow_show_budget_list(const struct set_state *state, struct neoset_snapshot *snapshot)
 {
-    /* A list can be large, and a later eviction needs a new one. */
-    bool is_needed = ANY(eviction, snapshot->evictions, snapshot->eviction_count, !eviction->has_passed);
     const struct budget_list *list = state->budget_list;
-    if (list && !list->call && !is_needed) {
-        follow_forget_budget_list(state);
-        list = NULL;
-    }
     snapshot->budgets = list ? list->items : NULL;
     snapshot->budgets_listed_boot_us = list ? list->ended_boot_us : -1;
 }

@@ -1,5 +1,6 @@
 # The afterUpdate of an eviction that was called off holds the other pods, but not a second drain of the same pod.
-needs behaviours webhook
+# Only the controller's process knows a waiting eviction. One that dies at each write would restore the hold after each release.
+needs behaviours webhook one-life
 
 interrupt_drain() { # POD
     drain "$1" 2 0
@@ -18,8 +19,7 @@ assert eviction_is_refused db-1
 When a second drain of that pod is interrupted too
 from_now
 drain db-0 2 0
-# A controller that restarts after the release knows no eviction, and restores the hold at once.
-if [ -z "${CRASH_AT:-}" ]; then wait_until reserved_are db; fi
+wait_until reserved_are db
 Then the hold returns
 wait_until 20 reserved_are db db-0
 pause_for 60
