@@ -66,7 +66,7 @@ bench-gitlab: bench-charts ## (measure) compare an unchanged GitLabCore pass wit
 	$(call with_deps,build,$(BUILD)/tests/bench/secrets_bench)
 	@tests/bench/run --build $(BUILD) --only secrets
 	@NEOSET_BUILD=$(BUILD) tests/bench/gitlabcore
-bench-real: ## (measure) check the goals for CPU, writes and memory on a real control plane (PART=scaling|sets|fleet|release|instructions|memory|recorder|default)
+bench-real: ## (measure) check the goals for CPU, writes and memory on a real control plane (PART=scaling|sets|fleet|release|instructions|memory|recorder|default|schema)
 	$(call with_deps,build,all benches)
 	@NEOSET_BUILD=$(BUILD) SMOKE=$(SMOKE) tests/bench/real $(PART)
 	$(if $(PART),,@NEOSET_BUILD=$(BUILD) tests/bench/apply)

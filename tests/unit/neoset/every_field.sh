@@ -12,11 +12,13 @@ build=${NEOSET_BUILD:-build/gcc}
 set=tests/e2e/every-field-app/set.yaml
 short=$(gojq --yaml-input -c -s '.[1] as $short | .[0] | .spec.hooks[] |= del(.template) + $short' $set tests/e2e/every-field-app/short-hooks.yaml)
 
-# Runs the filter on each field of spec, as {path, schema}.
+# Runs the filter on each field of spec, as {path, schema}. It leaves out the fields of a pod that the CRD lists without a type.
+# Those pass through unread, and tests/e2e/schema/listed-fields checks them.
 crd_fields() {
     gojq --yaml-input -r 'def fields($path): {$path, schema: .},
             ((.properties // .items.properties // {}) | to_entries[] | .key as $key | .value | fields("\($path)/\($key)"));
-        .spec.versions[0].schema.openAPIV3Schema.properties.spec | fields("spec") | '"$1" deploy/crd.yaml | sort -u
+        .spec.versions[0].schema.openAPIV3Schema.properties.spec | fields("spec") |
+        select(.schema | .type or .anyOf) | '"$1" deploy/crd.yaml | sort -u
 }
 set_fields() { gojq --yaml-input -r 'paths | map(strings) | join("/")' "$set" <(echo "$short") | sort -u; }
 
