@@ -22,9 +22,10 @@
 #define CLIENT_SIDE "Helm deploys StatefulSet db without server-side apply"
 #define UPGRADE "`helm upgrade r CHART -n default YOUR_FLAGS"
 
-#define MANAGED(operation, fields)                                                                           \
-    "patch sts metadata: {managedFields: [{manager: helm, operation: " operation ", apiVersion: apps/v1, "   \
+#define MANAGED_BY(manager, operation, fields) \
+    "patch sts metadata: {managedFields: [{manager: " manager ", operation: " operation ", apiVersion: apps/v1, " \
     "fieldsType: FieldsV1, fieldsV1: {'f:spec': {" fields "}}}]};"
+#define MANAGED(operation, fields) MANAGED_BY("helm", operation, fields)
 #define FLUX "patch sts metadata: {labels: {" HELM_FLUX_NAME ": hr, " HELM_FLUX_NAMESPACE ": flux}};"
 #define STATUS(number, status) "patch secret/v" number " metadata: {labels: {status: " status "}};"
 #define PATCHED(spec) ADOPT " --patch {\"spec\":{" spec "}}"
@@ -112,6 +113,8 @@ static void client_side_helm_is_refused(void **state)
         {MANAGED("Apply", "'f:replicas': {}") ADOPT, REFUSED, "", CLIENT_SIDE},
         {FLUX MANAGED("Update", "'f:selector': {}") ADOPT, REFUSED, "",
          "upgrade.serverSideApply*`flux reconcile helmrelease hr -n flux --force`|!helm upgrade"},
+        {MANAGED_BY("'terraform-provider-helm_v3.0.2_x5'", "Update", "'f:selector': {}") ADOPT, REFUSED, "",
+         CLIENT_SIDE "*kubernetes_manifest|!helm upgrade"},
         /* An earlier neosetctl began such an adoption. */
         {BEGUN MANAGED("Update", "'f:selector': {}") ADOPT, DONE,
          BACK_UP "orphan sts; patch neoset; patch neoset; ", ADOPTED},
