@@ -7,7 +7,8 @@ shopt -s lastpipe
 echo "$NEOSET_PEERS" | read -ra peers
 user=${OPENSEARCH_USERNAME:-admin}
 password=${OPENSEARCH_PASSWORD:-${OPENSEARCH_INITIAL_ADMIN_PASSWORD:-}}
-trust=(--insecure) # The image's demo certificate does not name the pods.
+# Without a CA, a node is not verified. Then it gets the password only in the two cases of may_log_in_unverified.
+trust=(--insecure)
 [ -z "${OPENSEARCH_CA_FILE:-}" ] || trust=(--cacert "$OPENSEARCH_CA_FILE")
 
 fail() { echo "$*"; exit 1; }
@@ -15,20 +16,44 @@ waiting() { echo "Waiting for $*"; return 1; }
 # Passed through a pipe, because the node's process list shows arguments.
 login() { [ -z "$password" ] || echo "header = \"Authorization: Basic $(printf %s "$user:$password" | base64 -w 0)\""; }
 
-request() { # SCHEME HOST PATH
+request() { # SCHEME HOST PATH [CURL-OPTION...]
   error=0
-  body=$(login | curl -sS --config - --noproxy '*' --connect-timeout 10 --max-time 40 -w '%{http_code}' "${trust[@]}" \
+  body=$(login | curl -sS --config - --noproxy '*' --connect-timeout 10 --max-time 40 -w '%{http_code}' "${trust[@]}" "${@:4}" \
     --connect-to "::$2:" "$1://${OPENSEARCH_TLS_NAME:-$2}:${OPENSEARCH_HTTP_PORT:-9200}/$3" 2>&1) || error=$?
   status=${body: -3} body=${body%???} body=${body%$'\n'}
 }
 
-get() { # HOST PATH; sets $body
-  request https "$@"
-  # curl's error 35 is a failed handshake, as with a port that has no TLS. HTTP gets the password only if it asks.
-  if [ "$error" = 35 ] && [ -z "${OPENSEARCH_CA_FILE:-}" ]; then
-    password='' request http "$@"
-    [ "$status" != 401 ] || request http "$@"
+# The user has said that the nodes have no TLS, or they have the image's demo certificate, whose key is public. Either
+# way, no check could tell a node from another server.
+may_log_in_unverified() { # SCHEME HOST
+  if [ "$1" = http ]; then
+    [ "${OPENSEARCH_SCHEME:-}" = http ]
+  elif [ "${DISABLE_INSTALL_DEMO_CONFIG:-}" != true ]; then
+    # The image also leaves out the demo certificate if opensearch.yml has security settings.
+    password='' request https "$2" '' --verbose
+    [[ $error != 0 || $body =~ subject:[^$'\n']*CN\ ?=\ ?node-0\.example\.com ]]
+  else
+    return 1
   fi
+}
+
+request_unverified() { # HOST PATH
+  local scheme=${OPENSEARCH_SCHEME:-https}
+  password='' request "$scheme" "$@"
+  # curl's error 35 is a failed handshake, as with a port that has no TLS.
+  if [ "$error" = 35 ]; then
+    scheme=http
+    password='' request http "$@"
+  fi
+  [[ $status = 40[13] && -n $password ]] || return 0
+  may_log_in_unverified "$scheme" "$1" ||
+    fail "${1%%.*} asks for the password, and cannot be verified. Set OPENSEARCH_CA_FILE in the hooks' env, or OPENSEARCH_SCHEME=http if the nodes have no TLS."
+  # If the node went away before it showed its certificate, the caller tries again.
+  [ "$error" != 0 ] || request "$scheme" "$@"
+}
+
+get() { # HOST PATH; sets $body
+  if [ -n "${OPENSEARCH_CA_FILE:-}" ]; then request https "$@"; else request_unverified "$@"; fi
   case $error/$status in
     0/200) ;;
     0/40[13]) fail "${1%%.*} refuses the user $user (HTTP $status). Set OPENSEARCH_USERNAME and OPENSEARCH_PASSWORD in the hooks' env." ;;
