@@ -3,25 +3,27 @@
 
 #include "base/time_text.h"
 #include "ctl/shared/pod_log.h"
+#include "ctl/status/no_space.h"
 #include "kube/container_status.h"
 #include "kube/object.h"
 #include "kube/spec_lists.h"
 #include "kube/status.h"
 #include "neoset/model/cache/object.h"
-#include "neoset/model/cache/object_read.h"
 #include "volume/decide/decide.h"
 #include "volume/provisioner.h"
 #include "volume/survey.h"
 
-#define NO_SPACE "No space left on device"
 #define JUST_STARTED_US (120 * US_PER_S)
 /* A database may print a stack trace after the error. Each log can take seconds if its node is down. */
 enum { LOG_LINES = 100, LOGS_MAX = 4, CONTAINERS_MAX = 8 };
 
+enum symptom { KEEPS_EXITING, IS_NOT_READY };
+
 struct search {
     struct ctl_server *server;
     const cJSON *set;
-    int logs, containers; /* read and found so far */
+    int logs; /* read so far */
+    cJSON *reported; /* "POD/CONTAINER" of each container that was found */
     struct full_disk found;
 };
 
@@ -49,40 +51,44 @@ bool full_disk_keeps_exiting(const cJSON *status, int64_t now_us)
     return kube_read_time(running, "startedAt", &started_us) && now_us - started_us <= JUST_STARTED_US;
 }
 
-cJSON *full_disk_claims_of(const cJSON *pod, const char *container)
+/* Redis and MySQL keep running on a full disk. They refuse writes, and fail their readiness probes. */
+static bool runs_but_is_not_ready(const cJSON *status)
 {
-    const cJSON *spec = json_get(pod, "spec");
-    const cJSON *found = object_find_item(json_get(spec, "containers"), "name", container)
-                             ?: object_find_item(json_get(spec, "initContainers"), "name", container);
-    cJSON *names = json_new_array();
-    JSON_EACH (mount, json_get(found, "volumeMounts")) {
-        const cJSON *volume = object_find_item(json_get(spec, "volumes"), "name", json_str(mount, "name"));
-        const char *name = json_str(volume, "persistentVolumeClaim", "claimName");
-        if (name && !cJSON_IsTrue(json_get(mount, "readOnly")) && !json_has_str(names, name))
-            json_append_str(names, name);
-    }
-    return names;
+    return kube_container_running(status) && !json_bool_or(status, "ready", false);
 }
 
-/* Go programs print the error in lower case. */
-static void look_for_error(void *context, const char *text)
+/* --- what they have printed --- */
+
+struct reading {
+    const cJSON *pod;
+    const char *container;
+    cJSON *claims; /* the PVCs that may be full, according to the lines so far */
+};
+
+static void read_line(void *context, const char *line)
 {
-    bool *has_error = context;
-    *has_error |= strcasestr(text, NO_SPACE) != NULL;
+    const struct reading *reading = context;
+    no_space_add_claims(reading->pod, reading->container, line, reading->claims);
 }
 
-static bool has_exited_without_space(struct search *search, const cJSON *pod, const cJSON *status)
+static void read_log(struct search *search, struct reading *reading, bool is_previous)
 {
-    bool has_error = false;
-    look_for_error(&has_error, json_str(kube_container_latest_exit(status), "message") ?: "");
-    if (has_error || search->logs == LOGS_MAX)
-        return has_error;
+    if (search->logs == LOGS_MAX)
+        return;
     search->logs++;
-    const struct pod_log_part part = {.container = json_str(status, "name"),
-                                      .is_previous = !kube_container_terminated(status),
-                                      .lines = LOG_LINES};
-    (void)pod_log_tail(search->server, pod, &part, look_for_error, &has_error, NULL);
-    return has_error;
+    const struct pod_log_part part = {
+        .container = reading->container, .is_previous = is_previous, .lines = LOG_LINES};
+    (void)pod_log_tail(search->server, reading->pod, &part, read_line, reading, NULL);
+}
+
+/* Reads the termination message, and if that names no PVC, the log of the run that has ended. */
+static void read_last_exit(struct search *search, struct reading *reading, const cJSON *status)
+{
+    CLEANUP_FREE char *message = xstrdup(json_str(kube_container_latest_exit(status), "message") ?: "");
+    for (char *rest = message, *line = NULL; (line = strsep(&rest, "\n")) != NULL;)
+        read_line(reading, line);
+    if (!reading->claims->child)
+        read_log(search, reading, !kube_container_terminated(status));
 }
 
 /* --- what to say --- */
@@ -141,12 +147,12 @@ static char *describe_claim(struct search *search, const char *name, struct buf 
     return expand_command(search, claim);
 }
 
-static void report_container(struct search *search, const cJSON *pod, const char *container,
-                             const cJSON *claims)
+static void report_container(struct search *search, const struct reading *reading, enum symptom symptom)
 {
+    const cJSON *claims = reading->claims;
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
-    buf_addf(&text, "container %s of %s exited with \"" NO_SPACE "\", and writes to PVC", container,
-             kube_object_name(pod));
+    buf_addf(&text, "container %s of %s %s \"" NO_SPACE "\", and writes to PVC", reading->container,
+             kube_object_name(reading->pod), symptom == KEEPS_EXITING ? "exited with" : "has logged");
     JSON_EACH (name, claims) {
         if (name != claims->child)
             buf_add_text(&text, " and");
@@ -158,30 +164,50 @@ static void report_container(struct search *search, const cJSON *pod, const char
         add_note(search, buf_text(&text));
     else
         search->found.cause = quantity_restore_units(xstrdup(buf_text(&text)));
-    search->containers++;
 }
 
-static void search_pod(struct search *search, const cJSON *pod)
+static void search_pod(struct search *search, const cJSON *pod, enum symptom symptom)
 {
     int64_t now_us = kube_client_server_us(search->server->client);
     EACH_CONTAINER_STATUS (status, pod) {
         const char *container = json_str(status, "name");
-        if (!container || !full_disk_keeps_exiting(status, now_us))
+        bool has_symptom = symptom == KEEPS_EXITING ? full_disk_keeps_exiting(status, now_us)
+                                                    : runs_but_is_not_ready(status);
+        if (!container || !has_symptom)
             continue;
-        CLEANUP_JSON cJSON *claims = full_disk_claims_of(pod, container);
-        if (claims->child && has_exited_without_space(search, pod, status))
-            report_container(search, pod, container, claims);
+        CLEANUP_JSON cJSON *writable = no_space_writable_claims(pod, container), *claims = json_new_array();
+        CLEANUP_FREE char *key = xasprintf("%s/%s", kube_object_name(pod), container);
+        if (!writable->child || json_has_str(search->reported, key))
+            continue;
+        struct reading reading = {pod, container, claims};
+        if (symptom == KEEPS_EXITING)
+            read_last_exit(search, &reading, status);
+        else
+            read_log(search, &reading, false);
+        if (!claims->child)
+            continue;
+        report_container(search, &reading, symptom);
+        json_append_str(search->reported, key);
+    }
+}
+
+static void search_pods(struct search *search, const cJSON *pods, enum symptom symptom)
+{
+    JSON_EACH (pod, pods) {
+        bool is_member = kube_object_is_controlled_by(pod, kube_object_uid(search->set)) &&
+                         !kube_object_label(pod, NEOSET_HOOK_LABEL);
+        if (is_member && cJSON_GetArraySize(search->reported) < CONTAINERS_MAX)
+            search_pod(search, pod, symptom);
     }
 }
 
 struct full_disk full_disk_find(struct ctl_server *server, const cJSON *set, const cJSON *pods)
 {
-    struct search search = {.server = server, .set = set, .found.notes = json_new_array()};
-    JSON_EACH (pod, pods) {
-        bool is_member = kube_object_is_controlled_by(pod, kube_object_uid(set)) &&
-                         !kube_object_label(pod, NEOSET_HOOK_LABEL);
-        if (is_member && search.containers < CONTAINERS_MAX)
-            search_pod(&search, pod);
-    }
+    CLEANUP_JSON cJSON *reported = json_new_array();
+    struct search search = {
+        .server = server, .set = set, .reported = reported, .found.notes = json_new_array()};
+    /* Few logs are read, and most containers that are not ready are only starting. So those come last. */
+    search_pods(&search, pods, KEEPS_EXITING);
+    search_pods(&search, pods, IS_NOT_READY);
     return search.found;
 }

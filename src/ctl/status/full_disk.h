@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * For `why`: finds the containers that mount a PVC, and keep exiting with "No space left on device". A PVC's
- * status does not show that it is full. No other part of a log or termination message is kept, because those
+ * For `why`: finds the containers that keep exiting or are not ready, and have printed "No space left on
+ * device" about a PVC (no_space.h). A PVC's status does not show that it is full.
+ * No other part of a log or termination message is kept, because those
  * can hold secrets. A log or an object that the user may not read is skipped in silence. */
 #pragma once
 
@@ -17,7 +18,5 @@ void full_disk_done(struct full_disk *disk);
 /* set is a StatefulSet or a NeoSet. Pods that are not its own are skipped. */
 struct full_disk full_disk_find(struct ctl_server *server, const cJSON *set, const cJSON *pods);
 
-/* Its rules, which do no I/O. status is an entry of a pod's container statuses. */
+/* status is an entry of a pod's container statuses. */
 bool full_disk_keeps_exiting(const cJSON *status, int64_t now_us);
-/* The names of the PVCs that the container can write files to. The caller frees the array. */
-cJSON *full_disk_claims_of(const cJSON *pod, const char *container);

@@ -49,6 +49,8 @@ for container in backup proxy; do
     crash db-0 $container 'No space left on device'
     is "$container cannot fill the PVC" 0 "$(count sts/db "$FULL")"
 done
+crash db-0 db 'write /dev/shm/segment: no space left on device'
+is 'shared memory is not the PVC' 0 "$(count sts/db "$FULL|resize expand")"
 crash db-0 db 'wrong password'
 is 'another error, and no log' 0 "$(count sts/db "$FULL|log")"
 
