@@ -27,12 +27,17 @@ static bool is_deployment_tool(const cJSON *entry)
     return json_get(entry, "fieldsV1", "f:spec", "f:selector") != NULL;
 }
 
-/* The spec fields of the tools that deploy the object. */
-static cJSON *deployed_fields(const cJSON *live)
+static bool is_other_manager(const cJSON *entry)
+{
+    return !is_deployment_tool(entry);
+}
+
+/* The spec fields of the chosen managers, as one fieldsV1 tree. The caller frees it. */
+static cJSON *managed_fields(const cJSON *live, bool (*is_chosen)(const cJSON *entry))
 {
     cJSON *fields = json_new_object();
     JSON_EACH (entry, json_get(live, "metadata", "managedFields"))
-        if (is_deployment_tool(entry))
+        if (is_chosen(entry))
             kube_fields_add(fields, json_get(entry, "fieldsV1", "f:spec"));
     return fields;
 }
@@ -53,15 +58,36 @@ static bool has_default(const char *key)
     return IS_ONE_OF(key, "updateStrategy", "inPlaceUpdateStrategy", "rollingUpdate");
 }
 
-/* Keeps live[key], as far as the manifest omits it and it is not among the deployed fields. If the manifest
- * drops a whole object, such as a hook, only a server-side apply keeps other managers' fields in it. */
-static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed, const char *key,
-                         bool is_client_side)
+/* Who manages the members of one object. A default, and a field that neosetctl has set, are in neither tree.
+ */
+struct owners {
+    const cJSON *deployed; /* the fields of the deployment tools, or NULL */
+    const cJSON *others;   /* those of all other managers, or NULL */
+    bool is_client_side;   /* see is_deployed_client_side() */
+};
+
+static struct owners owners_below(struct owners owners, const char *key)
 {
     CLEANUP_FREE char *field = xasprintf("f:%s", key);
-    const cJSON *own = json_get(deployed, field), *value = json_get(live, key);
+    return (struct owners){json_get(owners.deployed, field), json_get(owners.others, field),
+                           owners.is_client_side};
+}
+
+/* Whether all of a field goes when the manifest drops it, as it may drop a hook. A server-side apply spares
+ * the field only if another manager has a part of it. A default, such as the hook's timeoutSeconds, has no
+ * manager, and so does not keep the hook. */
+static bool is_removed_whole(struct owners owners, const char *key)
+{
+    return owners.is_client_side ? !has_default(key) : !owners.others;
+}
+
+/* Keeps live[key], as far as the manifest omits it and it is not among the deployed fields. */
+static void keep_foreign(cJSON *object, const cJSON *live, struct owners of_object, const char *key)
+{
+    const struct owners owners = owners_below(of_object, key);
+    const cJSON *own = owners.deployed, *value = json_get(live, key);
     bool is_omitted = !is_given(object, key);
-    if (own && is_omitted && is_client_side && !has_default(key))
+    if (own && is_omitted && is_removed_whole(owners, key))
         return;
     if (!own && is_omitted) {
         keep(object, live, key);
@@ -69,7 +95,7 @@ static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed
                (is_omitted || cJSON_IsObject(json_get(object, key)))) {
         cJSON *merged = json_ensure_object(object, key);
         JSON_EACH (member, value)
-            keep_foreign(merged, value, own, member->string, is_client_side);
+            keep_foreign(merged, value, owners, member->string);
         if (is_omitted && !merged->child)
             json_remove(object, key);
     }
@@ -109,11 +135,13 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
     json_set_item(object, "spec", spec);
     add_metadata(object, manifest, "labels");
     add_metadata(object, manifest, "annotations");
-    CLEANUP_JSON cJSON *deployed = deployed_fields(live);
+    CLEANUP_JSON cJSON *deployed = managed_fields(live, is_deployment_tool);
+    CLEANUP_JSON cJSON *others = managed_fields(live, is_other_manager);
+    const struct owners owners = {deployed, others, is_deployed_client_side(live)};
     keep(spec, old, "replicas");
     static const char *const shared[] = {"updateStrategy", "hooks", "newVolumesMayBeSmaller", "paused"};
     EACH (field, shared, ARRAY_SIZE(shared))
-        keep_foreign(spec, old, deployed, *field, is_deployed_client_side(live));
+        keep_foreign(spec, old, owners, *field);
     keep_template_metadata(spec, live, deployed, "labels");
     keep_template_metadata(spec, live, deployed, "annotations");
     if (json_bool_or(json_get(old, "updateStrategy"), "pause", false))
@@ -158,7 +186,7 @@ cJSON *deployed_group(const struct apply *apply, const struct apply_item *item, 
 
 bool deployed_may_reset_replicas(const cJSON *manifest, const cJSON *live)
 {
-    CLEANUP_JSON cJSON *deployed = deployed_fields(live);
+    CLEANUP_JSON cJSON *deployed = managed_fields(live, is_deployment_tool);
     return !is_given(json_get(manifest, "spec"), "replicas") && json_get(deployed, "f:replicas") &&
            json_int64_or(json_get(live, "spec"), "replicas", 1) != 1;
 }
