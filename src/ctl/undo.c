@@ -8,7 +8,7 @@
 #include "ctl/shared/write.h"
 #include "ctl/status/leader.h"
 #include "kube/object.h"
-#include "neoset/client/forecast.h"
+#include "neoset/client/recreation.h"
 #include "neoset/client/standing.h"
 #include "neoset/client/view.h"
 #include "neoset/model/bodies/body.h"
@@ -79,31 +79,17 @@ static void warn_of_outage(struct ctl_server *server, const struct set_view *set
         set->name, set->namespace);
 }
 
-/* The first obstacle that the planner expects. NULL if there is none, or the pods cannot be listed. */
-static char *find_obstacle(struct ctl_server *server, const struct set_view *set, const cJSON *revisions,
+/* The first obstacle that the planner expects, or NULL. */
+static char *find_obstacle(struct ctl_server *server, const struct set_view *set, struct forecast_input input,
                            const struct ctl_undo *undo)
 {
-    CLEANUP_FREE char *selector = set_view_selector(set->object);
-    CLEANUP_JSON cJSON *pods = NULL, *undone = json_copy(set->object);
-    if (!selector || ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, NULL) < 0)
-        return NULL;
-    json_set_item(json_get(undone, "spec"), "template", body_parse(undo->template_text));
-    if (!undo->is_there)
-        ctl_undo_mark(undo, undone);
-    int64_t now_us = kube_client_server_us(server->client);
     CLEANUP_STANDINGS struct standings standings;
-    standings_make(set->object, pods, revisions, now_us, &standings);
+    standings_make(set->object, input.pods, input.revisions, input.wall_us, &standings);
     /* A rollback that is under way uses up maxUnavailable and the PodDisruptionBudget itself, so they are not
      * reported as obstacles. */
     bool is_under_way = undo->is_there && standings.is_updating && !set->is_stalled;
     struct budget *budget = is_under_way ? NULL : read_budget(server, set->budget);
-    const struct forecast_input input = {.object = undone,
-                                         .live = set->object,
-                                         .pods = pods,
-                                         .revisions = revisions,
-                                         .budget = budget,
-                                         .has_defaults = true,
-                                         .wall_us = now_us};
+    input.budget = budget;
     CLEANUP_FORECAST struct forecast forecast = {0};
     forecast_neoset_pods(&input, &forecast);
     budget_free(budget);
@@ -116,20 +102,49 @@ static char *find_obstacle(struct ctl_server *server, const struct set_view *set
     return is_under_way ? NULL : find_unavailable_pod(set, &standings, &forecast);
 }
 
-static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, const cJSON *revisions,
+static void warn_of_obstacle(struct ctl_server *server, const struct forecast_input *input,
                              const struct ctl_undo *undo)
 {
     struct set_view set;
-    set_view_make(object, &set);
+    set_view_make(input->live, &set);
     struct ctl_leader leader;
     ctl_leader_read(server, &leader);
-    CLEANUP_FREE char *obstacle = leader.away ? xasprintf("no neoset-controller is active: %s", leader.away)
-                                              : find_obstacle(server, &set, revisions, undo);
+    CLEANUP_FREE char *obstacle = NULL;
+    if (leader.away)
+        obstacle = xasprintf("no neoset-controller is active: %s", leader.away);
+    else if (input->pods)
+        obstacle = find_obstacle(server, &set, *input, undo);
     ctl_leader_done(&leader);
     if (!obstacle)
         return;
     warnings_printf(&server->warnings, "the rollback will wait: %s. See `neosetctl why %s -n %s`", obstacle,
                     set.name, set.namespace);
+}
+
+/* Asks the planner what the rollback will do: warns of what will hold it, and sets undo->recreation. A user
+ * who may not list the pods can still roll back. */
+static void forecast_rollback(struct ctl_server *server, const cJSON *set, const cJSON *revisions,
+                              struct ctl_undo *undo)
+{
+    CLEANUP_FREE char *selector = set_view_selector(set);
+    CLEANUP_JSON cJSON *pods = NULL, *undone = json_copy(set);
+    if (selector)
+        (void)ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, NULL);
+    json_set_item(json_get(undone, "spec"), "template", body_parse(undo->template_text));
+    if (!undo->is_there)
+        ctl_undo_mark(undo, undone);
+    const struct forecast_input input = {.object = undone,
+                                         .live = set,
+                                         .pods = pods,
+                                         .revisions = revisions,
+                                         .has_defaults = true,
+                                         .server_minor = ctl_server_minor(server),
+                                         .wall_us = kube_client_server_us(server->client)};
+    warn_of_obstacle(server, &input, undo);
+    struct recreation recreation = recreation_forecast(&input);
+    if (recreation.pod_count > 0)
+        undo->recreation = STEAL(recreation.text);
+    free(recreation.text);
 }
 
 /* Helm and Kustomize prune a ConfigMap or Secret once a release has replaced it with one of another name. */
@@ -297,7 +312,7 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
         r = check_group(server, set, revisions, ret, number > 0, err);
     }
     if (r == 0)
-        warn_of_obstacle(server, set, revisions, ret);
+        forecast_rollback(server, set, revisions, ret);
     return r;
 }
 
@@ -307,11 +322,15 @@ static void tell_undo(struct buf *text, const char *name, const char *namespace,
     CLEANUP_FREE char *from = undo->from_number > 0 ? xasprintf(" from revision %" PRId64, undo->from_number)
                                                     : xstrdup(" from a template that has no revision");
     CLEANUP_FREE char *done =
-        xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s%s", name,
+        xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s", name,
                   is_dry ? "would roll back to" : "is rolling back to", undo->number, undo->name,
-                  undo->choice, from, undo->change, undo->recreates ? "; its pods will be recreated" : "");
+                  undo->choice, from, undo->change);
     escape_plain(text, done);
     buf_add_char(text, '\n');
+    if (undo->recreation) {
+        escape_plain(text, undo->recreation);
+        buf_add_char(text, '\n');
+    }
     if (undo->is_unproven)
         buf_addf(text,
                  "revision %" PRId64

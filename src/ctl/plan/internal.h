@@ -15,7 +15,6 @@
 struct plan_shared {
     struct apply *apply;
     cJSON *lists;     /* by namespace and resource */
-    int server_minor; /* 0: not read yet */
     struct other_tools tools;
 };
 int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,

@@ -108,13 +108,9 @@ const cJSON *workload_read_quotas(struct workload *workload)
 
 static int read_server_minor(struct workload *workload)
 {
-    struct plan_shared *shared = workload->shared;
-    CLEANUP_JSON cJSON *version = NULL;
-    if (shared->server_minor == 0 &&
-        ctl_get(workload->server, "/version", "the version", &version, NULL) == 0)
-        shared->server_minor = kube_version_minor(version);
-    workload->forecast->is_unchecked |= shared->server_minor == 0;
-    return shared->server_minor;
+    int minor = ctl_server_minor(workload->server);
+    workload->forecast->is_unchecked |= minor == 0;
+    return minor;
 }
 
 /* --- dry runs ------------------------------------------------------------------------------------------- */

@@ -396,6 +396,14 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
                      server->namespace);
 }
 
+int ctl_server_minor(struct ctl_server *server)
+{
+    CLEANUP_JSON cJSON *version = NULL;
+    if (server->minor == 0 && ctl_get(server, "/version", "the version", &version, NULL) == 0)
+        server->minor = kube_version_minor(version);
+    return server->minor;
+}
+
 int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret)
 {
     struct kube_resource_info info = {.kind = "Node", .group = "", .version = "v1", .plural = "nodes"};

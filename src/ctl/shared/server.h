@@ -21,6 +21,7 @@ struct ctl_server {
     const char *how_to_retry; /* what errors advise instead of "rerun the command", or NULL */
     int64_t timeout_us;
     bool has_default_timeout;
+    int minor; /* see ctl_server_minor() */
 
     /* Stop signals. They belong to the command, which may have several sessions. */
     bool is_interrupted;   /* no further work starts */
@@ -61,6 +62,8 @@ cJSON *ctl_find(struct ctl_server *server, enum kube_resource resource, const ch
 /* 0 if the object exists, or else the code of ctl_get(). */
 int ctl_check_exists(struct ctl_server *server, enum kube_resource resource, const char *namespace,
                      const char *name);
+/* 37 for Kubernetes 1.37, or 0 if the version cannot be read. Once it is known, it is not read again. */
+int ctl_server_minor(struct ctl_server *server);
 /* Gets a Node, which many users may not read. */
 int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret);
 /* Lists a collection page by page and returns all items as one array. The caller frees it. */

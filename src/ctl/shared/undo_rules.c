@@ -4,7 +4,7 @@
 #include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/model/bodies/revision.h"
-#include "neoset/model/rules/change.h"
+#include "neoset/model/rules/template.h"
 #include "neoset/model/rules/rollback.h"
 
 #include <inttypes.h>
@@ -260,14 +260,9 @@ static void describe(const struct choice *choice, const struct cached_revision *
     undo_advice_make(set, to->template_text, &ret->advice);
     CLEANUP_TEMPLATE_DIFF struct template_diff diff;
     template_diff_make(set->template_text, to->template_text, &diff);
-    CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(
-        &(struct change_input){.strategy = set->spec.strategy, .options = set->spec.in_place, .diff = &diff});
     CLEANUP_FREE char *text = template_diff_text(&diff);
     const char *field = template_diff_field(&diff);
     ret->change = diff.image_count > 0 && field ? xasprintf("%s, and %s", text, field) : STEAL(text);
-    /* If the present template was rejected, no pod runs it, so leaving it recreates none. */
-    ret->recreates =
-        change.method == CHANGE_RECREATE && !set->refusal && set->spec.strategy != NEOSET_ON_DELETE;
 }
 
 int ctl_undo_choose(const cJSON *set, const cJSON *revisions, int64_t number, struct ctl_undo *ret,
@@ -295,6 +290,7 @@ void ctl_undo_done(struct ctl_undo *undo)
     free(undo->digest);
     free(undo->seen_digest);
     free(undo->change);
+    free(undo->recreation);
     undo_advice_done(&undo->advice);
     *undo = (struct ctl_undo){0};
 }

@@ -17,7 +17,7 @@ struct ctl_undo {
     char *change;        /* "image mysql:8.1 -> mysql:8.0", or the field that needs a new pod */
     const char *choice;  /* why this revision: "the previous revision", ... */
     struct undo_advice advice;
-    bool recreates; /* pods are recreated, not patched */
+    char *recreation; /* set by the command, which has the pods: why some are recreated, or NULL */
     bool is_paused;
     bool is_unproven; /* according to status, the revision never completed a rollout */
     bool is_there;    /* the NeoSet has this template already */

@@ -484,8 +484,6 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
     CLEANUP_FREE char *revision = set->is_way_back
                                       ? xasprintf("back to %s", set->current_revision)
                                       : from_to(differs, set->current_revision, set->update_revision);
-    CLEANUP_FREE char *recreated =
-        differs && set->recreates ? xasprintf("pods are recreated: %s", set->recreates) : NULL;
     CLEANUP_FREE char *fence = fence_text(set);
     CLEANUP_FREE char *stage = current_partition_text(set);
     CLEANUP_FREE char *primaries = set_view_primaries(set);
@@ -502,8 +500,8 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
     bool is_full = look->format != SHEET_SHORT;
     if (is_full || set->is_way_back || (differs && str_equal(set->current_image, set->target_image)))
         ctl_add_field(text, look, "revision", revision);
-    if (recreated)
-        ctl_add_field(text, look, "", recreated);
+    if (differs && set->recreates)
+        ctl_add_field(text, look, "", set->recreates);
     if (is_full || set->partition > 0)
         ctl_add_field(text, look, "partition", fence);
     if (set->is_rolling && set->desired > 0 && (is_full || order_uses_roles(&set->spec)))

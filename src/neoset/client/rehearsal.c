@@ -3,6 +3,7 @@
 
 #include "neoset/controller/dry_runs.h"
 #include "neoset/model/rules/selector.h"
+#include "neoset/model/rules/startup_probe.h"
 
 /* For a forecast, the pods count as first seen this long ago, so that the planner does not wait for a quota
  * to catch up. */
@@ -220,8 +221,22 @@ void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *i
     preview_begin(&rehearsal->plan, snapshot, &rehearsal->decision);
 }
 
+struct pod_change rehearsal_classify_templates(struct rehearsal *rehearsal)
+{
+    const struct plan *plan = &rehearsal->plan;
+    const char *current = plan->current_revision ? plan->current_revision->template_text : NULL;
+    if (current && !rehearsal->diff.labels)
+        template_diff_make(current, plan->update_revision->template_text, &rehearsal->diff);
+    return pod_change_classify(
+        &(struct change_input){.strategy = plan->spec->strategy,
+                               .options = plan->spec->in_place,
+                               .diff = current ? &rehearsal->diff : NULL,
+                               .inherits_started = startup_is_inherited(plan->snapshot->server_minor)});
+}
+
 void rehearsal_done(struct rehearsal *rehearsal)
 {
+    template_diff_done(&rehearsal->diff);
     if (rehearsal->next_peer)
         rehearsal_done(rehearsal->next_peer);
     free(rehearsal->next_peer);

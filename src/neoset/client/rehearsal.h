@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The controller's planner, run on listed objects. Its steps are never sent. Only forecast_neoset.c and
- * standing.c use this. */
+ * The controller's planner, run on listed objects. Its steps are never sent. Only the files of this folder
+ * use this. */
 #pragma once
 
 #include "neoset/client/forecast.h"
@@ -19,6 +19,7 @@ struct rehearsal {
     struct cached_pod **pods;
     struct cached_claim **claims; /* by name */
     struct cached_revision **revisions;
+    struct template_diff diff; /* see rehearsal_classify_templates() */
     struct rehearsal *next_peer; /* the other NeoSets of its order, once the planner has asked for them */
 };
 
@@ -32,6 +33,9 @@ void rehearsal_done(struct rehearsal *rehearsal);
 #define CLEANUP_REHEARSAL __attribute__((cleanup(rehearsal_done)))
 
 struct cached_claim *rehearsal_claim(const struct rehearsal *rehearsal, const char *name);
+/* What the update from the current revision does to a pod, as far as the two templates show. It is for when
+ * no such pod exists. The result borrows from the rehearsal. */
+struct pod_change rehearsal_classify_templates(struct rehearsal *rehearsal);
 /* Sends the dry runs that the planner has asked for. If there were any, discards its decision and returns
  * true: ask it again. Clears snapshot.can_dry_run if one was not possible. */
 bool rehearsal_answer(struct rehearsal *rehearsal);

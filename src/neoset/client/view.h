@@ -64,7 +64,7 @@ struct set_view {
     const char *leader_conflict;  /* a warning that several controllers lead, or NULL */
     int64_t seen_us;              /* when the last leader renewed its Lease, or 0 */
     const char *budget_problem;   /* why its PodDisruptionBudget lets an eviction skip the hook, or NULL */
-    const char *recreates;        /* why pods are recreated instead of patched, or NULL */
+    const char *recreates;        /* the text of struct recreation, or NULL */
     const cJSON *revisions;       /* the ControllerRevisions of its namespace, or NULL */
     const cJSON *prefetch_pods;   /* an array, or NULL */
     const struct full_disk *full_disk; /* for `why`, or NULL */

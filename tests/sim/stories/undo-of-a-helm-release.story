@@ -15,10 +15,10 @@ edit db image=app:v2
 wait_until images_are db app:v1 app:v1 app:v2
 behave db-2 never-ready
 wait_until 200 phase_is db Failed
-Then the status, the Event and why name helm rollback, and an undo only for a change made by hand
+Then the status, the Event and why name helm rollback, and an undo for those who cannot run Helm
 wait_until message_says db "$rollback.*$steps"
 wait_until event_says "RolloutFailed: .*$rollback.*$steps"
-assert why_says db "Next: .*$rollback.*$steps. Only for a change made by hand, run .neosetctl undo db"
+assert why_says db "Next: .*$rollback.*$steps. If you cannot run Helm, .neosetctl undo db.* works meanwhile, and Helm.s rollback must follow"
 assert not why_says db 'neosetctl undo [^.]*rolls back'
 
 When Flux deploys that release

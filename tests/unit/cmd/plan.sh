@@ -72,6 +72,13 @@ probed='.metadata.name = "probed" | (.spec.selector.matchLabels.app, .spec.templ
     main += {startupProbe: {tcpSocket: {port: 1}, periodSeconds: 2}, livenessProbe: {tcpSocket: {port: 1}, failureThreshold: 1}} | .spec.replicas = 1'
 deploy "$probed"
 is_like "a liveness probe that outruns the startup probe" "recreate: the liveness probe could kill container db *" "$(first "$probed | v2")"
+says_of() { "$build/neosetctl" "$@" 2>&1 | tr -s ' \n' ' '; }
+deploy "$probed | v2 | strategy.pause = true"
+for command in status why; do
+    is_like "$command has the same reason" "*pods are recreated: the liveness probe could kill container db *" "$(says_of $command probed)"
+done
+deploy "$probed | v2"
+is_like "and so has undo" "*recreated: the liveness probe could kill container db *" "$(says_of undo probed --dry-run)"
 turns() { rows "$1"' | strategy.order = ["read", "primary"]' '\(.target) \(.why | sub(".*canary"; ""))'; }
 deploy "$roles"
 is_like "NeoSets in their order" "shop-read-0 |shop-primary-0 ; ordered after shop-read|" "$(turns "$roles | v2")"
@@ -170,6 +177,29 @@ write POST json $pods "$injected"
 keeps_proxy() { rows "$1" '\(select(.why | test("the injected container proxy keeps its version")) | .target)'; }
 is_like "an update in place keeps an injected container" "db-3|" "$(keeps_proxy v2)"
 is_like "a recreation does not" "" "$(keeps_proxy 'main.env = [{name: "A", value: "1"}]')"
+
+# Only the pod shows an init container that was injected, as by Vault's webhook.
+vault='(.metadata.name, .spec.selector.matchLabels.app, .spec.template.metadata.labels.app) = "vault" | del(.spec.volumeClaimTemplates) |
+    .spec.replicas = 2'
+deploy "$vault"
+injected=$(curl -fsS --noproxy '*' "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$pods/vault-0" |
+    gojq -c 'del(.metadata.uid, .metadata.resourceVersion) | {name: "secrets", mountPath: "/secrets"} as $mount |
+        .spec.volumes += [{name: "secrets", emptyDir: {}}] | .spec.containers[0].volumeMounts += [$mount] |
+        .spec.initContainers += [{name: "agent", image: "agent:1", volumeMounts: [$mount]}]')
+write DELETE json $pods/vault-0 '{"gracePeriodSeconds": 0}'
+write POST json $pods "$injected"
+deploy "$vault | v2 | strategy.partition = 1"
+for command in status why; do
+    is_like "$command names an injected init container" "*vault-0 is recreated: the injected init container agent prepares files *" \
+        "$(says_of $command vault)"
+done
+is_like "an undo that leaves that pod alone recreates none" 0 "$(says_of undo vault --dry-run | grep -c recreated)"
+deploy "$vault | main.env = [{name: \"A\", value: \"1\"}]"
+is_like "an undo names a field that recreates" "*recreated*: spec.containers?db?.env changes*" "$(says_of undo vault --dry-run)"
+
+hooked='(.metadata.name, .spec.selector.matchLabels.app, .spec.template.metadata.labels.app) = "hooked" | .spec.replicas = 0'
+deploy "$hooked"' | .spec.hooks.beforeUpdate = {fromContainer: "db", command: ["true"]}'
+is_like "a dropped hook goes with its default timeout" "patch: spec.hooks* changes*" "$(first "$hooked")"
 
 # As Kubernetes marks the pods of a silent node.
 write PATCH merge-patch+json /api/v1/namespaces/default/pods/db-0 '{"metadata": {"annotations": {"kubesim.neo.io/behaviour": "node-lost"}}}'

@@ -192,7 +192,7 @@ static const struct scene scenes[] = {
      ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is failing after its update."), "OOOcT", .columns = 80},
     {"recreated", 5, "'partition':0",
      ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated but not ready."), "OOOuT", .columns = 80,
-     .recreates = "spec.containers[mysql].env changes"},
+     .recreates = "pods are recreated: spec.containers[mysql].env changes"},
     {"adopting", 3, "'partition':0,'pause':true",
      "'observedGeneration':2,'replicas':0,'phase':'Paused','message':'waits for the pods of the "
      "StatefulSet.'",

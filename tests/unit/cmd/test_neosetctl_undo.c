@@ -138,51 +138,50 @@ static void chooses_the_revision_that_people_mean(void **state)
         const char *template, *status;
         int64_t number;
         const char *name, *choice, *change;
-        bool is_there, recreates;
+        bool is_there;
     } table[] = {
         /* at rest: the one before */
         {TEMPLATE("mysql:8.1"), STATUS("mysql-b", "mysql-b") PROVEN("'mysql-b','mysql-c'"), 0, "mysql-c",
-         "the previous revision", "spec.priorityClassName", false, true},
+         "the previous revision", "spec.priorityClassName", false},
         {SET_C, STATUS("mysql-c", "mysql-c") PROVEN("'mysql-a','mysql-b','mysql-c'"), 0, "mysql-b",
-         "the previous revision", "spec.priorityClassName", false, true},
+         "the previous revision", "spec.priorityClassName", false},
         /* what failed, and was taken back, is passed over */
         {TEMPLATE("mysql:8.1"), STATUS("mysql-b", "mysql-b") PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "the newest other completed revision", "image mysql:8.1 -> mysql:8.0", false, false},
+         "the newest other completed revision", "image mysql:8.1 -> mysql:8.0", false},
         /* in mid-rollout: what every pod ran */
         {SET_C, STATUS("mysql-a", "mysql-c"), 0, "mysql-a", "the last completed revision",
-         "spec.priorityClassName", false, true},
+         "spec.priorityClassName", false},
         {TEMPLATE("mysql:8.1"), STATUS("mysql-a", "mysql-b"), 0, "mysql-a", "the last completed revision",
-         "image mysql:8.1 -> mysql:8.0", false, false},
+         "image mysql:8.1 -> mysql:8.0", false},
         /* asked again, before the controller saw it and while it is on its way: it is there */
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-b"), 0, "mysql-a", "the last completed revision",
-         NULL, true, false},
+         NULL, true},
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") ",'phase':'RollingOut'", 0, "mysql-a",
-         "the last completed revision", NULL, true, false},
+         "the last completed revision", NULL, true},
         /* also when the way back stands still */
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-a",
                 "mysql-a") ",'phase':'Failed','leftStableOrdinals':[2]" PROVEN("'mysql-a','mysql-b'"),
-         0, "mysql-a", "the last completed revision", NULL, true, false},
+         0, "mysql-a", "the last completed revision", NULL, true},
         /* the way back to one before the stable one, before the controller saw it, on its way, and failed */
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-b", "mysql-b") ",'phase':'Completed'" PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "a previously completed revision", NULL, true, false},
+         "a previously completed revision", NULL, true},
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-b", "mysql-a") ",'phase':'RollingOut'" PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "a previously completed revision", NULL, true, false},
+         "a previously completed revision", NULL, true},
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-b", "mysql-a") ",'phase':'Failed'" PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "a previously completed revision", NULL, true, false},
+         "a previously completed revision", NULL, true},
         /* and another one, as asked */
         {TEMPLATE("mysql:8.0"), STATUS("mysql-b", "mysql-a") PROVEN("'mysql-a','mysql-b'"), 2, "mysql-b",
-         "as requested", "image mysql:8.0 -> mysql:8.1", false, false},
+         "as requested", "image mysql:8.0 -> mysql:8.1", false},
         /* a template that no controller has seen yet: back to what every pod runs */
         {TEMPLATE("mysql:9"), STATUS("mysql-b", "mysql-b") ",'phase':'Completed'", 0, "mysql-b",
-         "the last completed revision", "image mysql:9 -> mysql:8.1", false, false},
+         "the last completed revision", "image mysql:9 -> mysql:8.1", false},
         /* as asked; also the one that is there, by its meaning */
-        {SET_C, STATUS("mysql-c", "mysql-c"), 1, "mysql-a", "as requested", "spec.priorityClassName", false,
-         true},
-        {SET_C, STATUS("mysql-c", "mysql-c"), 4, "mysql-c", "as requested", NULL, true, false},
+        {SET_C, STATUS("mysql-c", "mysql-c"), 1, "mysql-a", "as requested", "spec.priorityClassName", false},
+        {SET_C, STATUS("mysql-c", "mysql-c"), 4, "mysql-c", "as requested", NULL, true},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *set = set_with(table[i].template, table[i].status, UNDONE("mysql-a/5"));
@@ -194,7 +193,6 @@ static void chooses_the_revision_that_people_mean(void **state)
         assert_string_equal(undo.name, table[i].name);
         assert_string_equal(undo.choice, table[i].choice);
         assert_int_equal(undo.is_there, table[i].is_there);
-        assert_int_equal(undo.recreates, table[i].recreates);
         if (table[i].change && !strstr(undo.change, table[i].change))
             fail_msg("%zu: %s", i, undo.change);
         ctl_undo_done(&undo);

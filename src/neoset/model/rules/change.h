@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What a template change does to a pod. This is the only place that decides it: the planner, `neosetctl why`
- * and `neosetctl undo` act on the result. No I/O. */
+ * What a template change does to a pod. This is the only place that decides it: the planner acts on the
+ * result, and the commands ask the planner. No I/O. */
 #pragma once
 
 #include "neoset/model/observed/admission.h"

@@ -79,6 +79,18 @@ static char *command_to_edit(const struct cached_set *set, const char *template)
     return buf_take(&command);
 }
 
+/* A deployment tool has no record of a `set image` or `kubectl edit`, and cannot take it back. Whoever is on
+ * call may not be allowed to run Helm, which leaves an undo alone until its next upgrade. Argo CD and Flux
+ * would overwrite the undo. */
+static char *when_to_undo(const struct undo_advice *advice, const char *undo)
+{
+    if (!advice->uses_helm)
+        return xasprintf("Only for a change made by hand, run `%s`", undo);
+    return xasprintf("If you cannot run Helm, `%s` works meanwhile, and Helm's rollback must follow. A change "
+                     "made by hand needs only that undo",
+                     undo);
+}
+
 void undo_advice_make(const struct cached_set *set, const char *earlier, struct undo_advice *ret)
 {
     *ret = (struct undo_advice){0};
@@ -93,10 +105,9 @@ void undo_advice_make(const struct cached_set *set, const char *earlier, struct 
         ret->command = xstrdup(undo);
         ret->effect = xasprintf("rolls back%s", warning);
     } else if (!ret->hash) {
-        /* The tool has no record of a `set image` or `kubectl edit`, and cannot take it back. */
+        CLEANUP_FREE char *use_of_undo = when_to_undo(ret, undo);
         ret->command = xstrdup(set->tool_undo);
-        ret->effect =
-            xasprintf("rolls back%s%s. Only for a change made by hand, run `%s`", warning, ret->caveat, undo);
+        ret->effect = xasprintf("rolls back%s%s. %s", warning, ret->caveat, use_of_undo);
     } else if (ret->uses_tool) {
         ret->command = xstrdup(set->tool_undo);
         ret->effect = xasprintf("rolls back with the configuration behind %s, unlike an undo%s%s", ret->hash,
