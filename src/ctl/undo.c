@@ -321,10 +321,9 @@ static void tell_undo(struct buf *text, const char *name, const char *namespace,
 {
     CLEANUP_FREE char *from = undo->from_number > 0 ? xasprintf(" from revision %" PRId64, undo->from_number)
                                                     : xstrdup(" from a template that has no revision");
-    CLEANUP_FREE char *done =
-        xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s", name,
-                  is_dry ? "would roll back to" : "is rolling back to", undo->number, undo->name,
-                  undo->choice, from, undo->change);
+    CLEANUP_FREE char *done = xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s", name,
+                                        is_dry ? "would roll back to" : "is rolling back to", undo->number,
+                                        undo->name, undo->choice, from, undo->change);
     escape_plain(text, done);
     buf_add_char(text, '\n');
     if (undo->recreation) {

@@ -14,7 +14,7 @@
 /* What the workloads of one plan share. */
 struct plan_shared {
     struct apply *apply;
-    cJSON *lists;     /* by namespace and resource */
+    cJSON *lists; /* by namespace and resource */
     struct other_tools tools;
 };
 int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,

@@ -4,8 +4,8 @@
 #include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/model/bodies/revision.h"
-#include "neoset/model/rules/template.h"
 #include "neoset/model/rules/rollback.h"
+#include "neoset/model/rules/template.h"
 
 #include <inttypes.h>
 

@@ -22,7 +22,7 @@ enum symptom { KEEPS_EXITING, IS_NOT_READY };
 struct search {
     struct ctl_server *server;
     const cJSON *set;
-    int logs; /* read so far */
+    int logs;        /* read so far */
     cJSON *reported; /* "POD/CONTAINER" of each container that was found */
     struct full_disk found;
 };

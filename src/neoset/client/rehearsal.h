@@ -19,7 +19,7 @@ struct rehearsal {
     struct cached_pod **pods;
     struct cached_claim **claims; /* by name */
     struct cached_revision **revisions;
-    struct template_diff diff; /* see rehearsal_classify_templates() */
+    struct template_diff diff;   /* see rehearsal_classify_templates() */
     struct rehearsal *next_peer; /* the other NeoSets of its order, once the planner has asked for them */
 };
 

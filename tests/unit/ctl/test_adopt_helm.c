@@ -22,8 +22,9 @@
 #define CLIENT_SIDE "Helm deploys StatefulSet db without server-side apply"
 #define UPGRADE "`helm upgrade r CHART -n default YOUR_FLAGS"
 
-#define MANAGED_BY(manager, operation, fields) \
-    "patch sts metadata: {managedFields: [{manager: " manager ", operation: " operation ", apiVersion: apps/v1, " \
+#define MANAGED_BY(manager, operation, fields)                                                               \
+    "patch sts metadata: {managedFields: [{manager: " manager ", operation: " operation                      \
+    ", apiVersion: apps/v1, "                                                                                \
     "fieldsType: FieldsV1, fieldsV1: {'f:spec': {" fields "}}}]};"
 #define MANAGED(operation, fields) MANAGED_BY("helm", operation, fields)
 #define FLUX "patch sts metadata: {labels: {" HELM_FLUX_NAME ": hr, " HELM_FLUX_NAMESPACE ": flux}};"

@@ -86,9 +86,10 @@ static char *when_to_undo(const struct undo_advice *advice, const char *undo)
 {
     if (!advice->uses_helm)
         return xasprintf("Only for a change made by hand, run `%s`", undo);
-    return xasprintf("If you cannot run Helm, `%s` works meanwhile, and Helm's rollback must follow. A change "
-                     "made by hand needs only that undo",
-                     undo);
+    return xasprintf(
+        "If you cannot run Helm, `%s` works meanwhile, and Helm's rollback must follow. A change "
+        "made by hand needs only that undo",
+        undo);
 }
 
 void undo_advice_make(const struct cached_set *set, const char *earlier, struct undo_advice *ret)
