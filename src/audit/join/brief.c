@@ -99,7 +99,7 @@ static const char *hooks_text(const cJSON *detail, struct arena *arena)
     JSON_EACH (field, json_get(detail, HISTORY_CHANGES)) {
         if (!is_of_hook(field))
             continue;
-        const char *rest = path_of(field) + strlen(HOOKS_PATH);
+        const char *rest = json_str(field, HISTORY_PATH) + strlen(HOOKS_PATH);
         CLEANUP_FREE char *name = xstrndup(rest, strcspn(rest, "."));
         if (!json_has_str(added, name) && !json_has_str(removed, name))
             add_distinct(changed, name, strlen(name));
