@@ -15,12 +15,18 @@ static cJSON *parse(const char *text)
     return template;
 }
 
-/* "the claim template data" or "the PVC orders", or NULL if the volume is no PVC. The caller frees it. */
-static char *name_data(const struct cached_set *set, const cJSON *template, const char *volume)
+enum counted { EVERY_PVC, ONLY_CLAIM_TEMPLATES };
+
+/* "the claim template data" or "the PVC orders", or NULL if the volume does not count. The caller frees it.
+ */
+static char *name_data(const struct cached_set *set, const cJSON *template, const char *volume,
+                       enum counted counted)
 {
     EACH (claim_template, set->claim_templates, set->claim_template_count)
         if (str_equal(claim_template->name, volume))
             return xasprintf("the claim template %s", volume);
+    if (counted == ONLY_CLAIM_TEMPLATES)
+        return NULL;
     const cJSON *source = object_find_item(json_get(template, "spec", "volumes"), "name", volume);
     const char *claim = json_str(source, "persistentVolumeClaim", "claimName");
     return claim ? xasprintf("the PVC %s", claim) : NULL;
@@ -48,9 +54,9 @@ static bool successor_keeps_mount(const cJSON *containers, const char *name, con
     return JSON_ANY(container, containers, keeps_mount(container, volume, path));
 }
 
-char *dropped_data_describe(const struct cached_set *set, const char *from, const char *to)
+static char *find_dropped(const struct cached_set *set, const cJSON *old, const cJSON *new,
+                          enum counted counted)
 {
-    CLEANUP_JSON cJSON *old = parse(from), *new = parse(to);
     const cJSON *new_containers = json_get(new, "spec", "containers");
     CLEANUP_FREE char *dropped = NULL;
     JSON_EACH (container, json_get(old, "spec", "containers")) {
@@ -58,7 +64,7 @@ char *dropped_data_describe(const struct cached_set *set, const char *from, cons
         EACH (use, uses, ARRAY_SIZE(uses)) {
             JSON_EACH (mount, json_get(container, use->list)) {
                 const char *volume = json_str(mount, "name");
-                CLEANUP_FREE char *data = name && volume ? name_data(set, old, volume) : NULL;
+                CLEANUP_FREE char *data = name && volume ? name_data(set, old, volume, counted) : NULL;
                 if (!data)
                     continue;
                 if (successor_keeps_mount(new_containers, name, volume, json_str(mount, use->path)))
@@ -73,4 +79,12 @@ char *dropped_data_describe(const struct cached_set *set, const char *from, cons
             break;
     }
     return STEAL(dropped);
+}
+
+char *dropped_data_describe(const struct cached_set *set, const char *from, const char *to)
+{
+    CLEANUP_JSON cJSON *old = parse(from), *new = parse(to);
+    /* All pods share a PVC that the template names, as for backups. Keeping it does not keep a pod's own
+     * data. */
+    return find_dropped(set, old, new, ONLY_CLAIM_TEMPLATES) ?: find_dropped(set, old, new, EVERY_PVC);
 }
