@@ -844,7 +844,7 @@ TABLE(the_controller_ends_only_a_retention_for_declared_sizes)
          .actions = UNMARK RELEASE},
         {"a command's", NO_MANIFEST BOTH_PVCS(RETAINED), MODE(DECLARED)},
         {"a command has taken one over", NO_MANIFEST PVC(0, RETAINED) PVC(1, FOR_SIZES("db")), MODE(DECLARED),
-         .actions = UNMARK "release data-db-1; "},
+         .actions = "release data-db-1; "},
         {"beside another set's", NO_MANIFEST PVC(0, RETAINED) PVC(x, FOR_SIZES("mq")), MODE(DECLARED)},
         {"beside a stalled scale-down", NO_MANIFEST PVC(0, RETAINED) PVC(2, FOR_SIZES("db")) POD(2, ""),
          MODE(DECLARED)},
