@@ -58,6 +58,11 @@ static int read_log(struct reading reading, const cJSON *pod, const struct pod_l
         kube_path_add_query(&path, "container", part->container);
     if (part->is_previous)
         kube_path_add_query(&path, "previous", "true");
+    if (part->since_us > 0) {
+        char since[TIME_TEXT_SIZE];
+        time_format_seconds(part->since_us, since);
+        kube_path_add_query(&path, "sinceTime", since);
+    }
     if (reading.session) {
         kube_path_add_query(&path, "follow", "true");
     } else {

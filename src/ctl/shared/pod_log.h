@@ -12,6 +12,7 @@ struct pod_log_part {
     const char *container; /* NULL: the pod's only one */
     bool is_previous;      /* of the container's run before this one */
     int lines;             /* from the end */
+    int64_t since_us;      /* no line from before this time; 0: no limit */
 };
 
 /* Passes the last lines to `each`. A very long line comes in pieces. */

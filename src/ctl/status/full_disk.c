@@ -14,6 +14,8 @@
 #include "volume/survey.h"
 
 #define JUST_STARTED_US (120 * US_PER_S)
+/* How long a readiness probe may take to notice a full disk. */
+#define PROBES_NOTICE_US (600 * US_PER_S)
 /* A database may print a stack trace after the error. Each log can take seconds if its node is down. */
 enum { LOG_LINES = 100, LOGS_MAX = 4, CONTAINERS_MAX = 8 };
 
@@ -71,14 +73,23 @@ static void read_line(void *context, const char *line)
     no_space_add_claims(reading->pod, reading->container, line, reading->claims);
 }
 
-static void read_log(struct search *search, struct reading *reading, bool is_previous)
+static void read_log(struct search *search, struct reading *reading, struct pod_log_part part)
 {
     if (search->logs == LOGS_MAX)
         return;
     search->logs++;
-    const struct pod_log_part part = {
-        .container = reading->container, .is_previous = is_previous, .lines = LOG_LINES};
+    part.container = reading->container;
+    part.lines = LOG_LINES;
     (void)pod_log_tail(search->server, reading->pod, &part, read_line, reading, NULL);
+}
+
+/* A container outlives the expansion of its volume, so its log may still end with an error of last week. Only
+ * an error from about the time at which the pod stopped being Ready can be the cause of that. */
+static void read_running(struct search *search, struct reading *reading)
+{
+    int64_t not_ready_us = 0;
+    (void)kube_read_time(kube_object_condition(reading->pod, "Ready"), "lastTransitionTime", &not_ready_us);
+    read_log(search, reading, (struct pod_log_part){.since_us = not_ready_us - PROBES_NOTICE_US});
 }
 
 /* Reads the termination message, and if that names no PVC, the log of the run that has ended. */
@@ -88,7 +99,7 @@ static void read_last_exit(struct search *search, struct reading *reading, const
     for (char *rest = message, *line = NULL; (line = strsep(&rest, "\n")) != NULL;)
         read_line(reading, line);
     if (!reading->claims->child)
-        read_log(search, reading, !kube_container_terminated(status));
+        read_log(search, reading, (struct pod_log_part){.is_previous = !kube_container_terminated(status)});
 }
 
 /* --- what to say --- */
@@ -183,7 +194,7 @@ static void search_pod(struct search *search, const cJSON *pod, enum symptom sym
         if (symptom == KEEPS_EXITING)
             read_last_exit(search, &reading, status);
         else
-            read_log(search, &reading, false);
+            read_running(search, &reading);
         if (!claims->child)
             continue;
         report_container(search, &reading, symptom);
