@@ -57,9 +57,10 @@ spec:
               scheme=http
               password='' request http "$@"
             fi
-            [[ $status = 40[13] && -n $password ]] || return 0
+            # An anonymous user may not see every index. Only without TLS can the security plugin be off, so there the node must ask.
+            [[ $error = 0 && -n $password && ($scheme = https || $status = 40[13]) ]] || return 0
             may_log_in_unverified "$scheme" "$1" ||
-              fail "${1%%.*} asks for the password, and cannot be verified. Set OPENSEARCH_CA_FILE in the hooks' env, or OPENSEARCH_SCHEME=http if the nodes have no TLS."
+              fail "${1%%.*} needs the password, and cannot be verified. Set OPENSEARCH_CA_FILE in the hooks' env, or OPENSEARCH_SCHEME=http if the nodes have no TLS."
             # If the node went away before it showed its certificate, the caller tries again.
             [ "$error" != 0 ] || request "$scheme" "$@"
           }
