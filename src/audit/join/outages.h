@@ -17,7 +17,7 @@ char *notes_reason(const struct notes *notes, bool with_outages, bool with_stall
 
 /* The outages that overlap the filter's time range and the troubles within it, with or without an operation.
  * The filter's object is a pod or its owner. The outages are as their notes have them, so a report
- * needs releases_correct() too. Call notes_done() in any case. */
+ * needs releases_replace_outages() too. Call notes_done() in any case. */
 int notes_read(struct audit *audit, const struct audit_filter *filter, struct notes *ret, struct error **err);
 /* The same, with the states of those members and of their workloads, which decide the outages. Call
  * members_done() in any case. */

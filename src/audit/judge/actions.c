@@ -2,7 +2,6 @@
 #include "audit/judge/actions.h"
 
 #include "audit/join/change.h"
-#include "audit/judge/older.h"
 #include "audit/judge/transfers.h"
 #include "audit/judge/trouble.h"
 #include "audit/load/requests.h"
@@ -26,9 +25,9 @@ static bool is_recorded_exit(const struct incidents *incidents, const struct not
 static const struct fault *find_release_error(const struct incidents *incidents,
                                               const struct whole_operation *operation)
 {
-    const struct workload_time start = {operation->record.namespace, operation->owner, 0,
-                                        operation->record.begun_us};
-    bool has_states = !older_applies(incidents, &start);
+    const struct journal_operation_record *record = &operation->record;
+    bool has_states =
+        members_have_states(&incidents->members, record->namespace, operation->owner, record->begun_us);
     EACH (fault, operation->faults.items, operation->faults.count) {
         if (fault->kind != FAULT_NOTE || !fault_is_error(fault))
             continue;

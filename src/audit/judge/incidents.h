@@ -38,7 +38,7 @@ struct sign {
     bool blocks;     /* a new problem that holds up work */
     bool is_stall;   /* the condition Stalled */
     bool is_down;    /* pods were down, and not as planned */
-    bool needs_undo; /* see older_judge() */
+    bool needs_undo; /* see older_fault_needs_undo() */
     int64_t well_us; /* when the workload had recovered, if that is later; INT64_MAX: it has not */
     const char *name, *reason, *release;
     int exit_code;
@@ -149,9 +149,13 @@ struct incidents {
         *spans; /* in that order too: of all incidents that were read, also outside the filter */
     struct workload_time *edges; /* since_us is the start or end of a bad sign */
     size_t count, sign_count, action_count, span_count, edge_count;
-    struct older *older;              /* see older.h */
+    /* These two are of the times without states. */
+    struct workload_levels {
+        struct workload_time of;
+        struct ready_levels levels;
+    } *noted_levels;                  /* by workload; see incidents_levels() */
     struct pod_outage *failed_scales; /* they have no pod */
-    size_t failed_scale_count;
+    size_t noted_level_count, failed_scale_count;
     int64_t *troubled;                    /* the ids of the operations that have a trouble, sorted */
     int64_t since_us;                     /* of the notes that were read */
     const struct member_down **bad_downs; /* those with a sign, by address */

@@ -68,6 +68,24 @@ bool incidents_is_bad(const struct incidents *incidents, struct workload_time ti
            (is_edge(incidents, time, time.since_us) || is_edge(incidents, time, time.until_us));
 }
 
+static int compare_with_levels(const void *time, const void *item)
+{
+    return workload_compare(time, &((const struct workload_levels *)item)->of);
+}
+
+const struct ready_levels *incidents_levels(const struct incidents *incidents, const struct workload_time *of)
+{
+    static const struct ready_levels none = {0};
+    if (incidents->noted_level_count > 0) {
+        const struct workload_levels *noted = bsearch(
+            of, incidents->noted_levels, incidents->noted_level_count, sizeof *noted, compare_with_levels);
+        if (noted)
+            return &noted->levels;
+    }
+    const struct workload *workload = members_find_workload(&incidents->members, of->namespace, of->owner);
+    return workload ? &workload->levels : &none;
+}
+
 char *incident_id(const struct workload_time *span)
 {
     if (!span)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/judge/rollbacks.h"
 
-#include "audit/judge/older.h"
+#include "audit/judge/older/older.h"
 #include "audit/judge/rollouts.h"
 
 static const struct workload *workload_of(const struct incidents *incidents, const struct action *action)
@@ -50,21 +50,11 @@ static bool any_pod_has_served(const struct workload *workload, const char *revi
     return ANY(member, workload->members, workload->member_count, has_served(member, revision, until_us));
 }
 
-/* Without member states, only a failure or an early replacement shows that a release had not worked. */
-static bool had_worked_by_its_record(const struct action *release)
-{
-    if (release->is_undo || release->has_recovered || release->is_found)
-        return true;
-    if (release->failure)
-        return release->failed_us - release->time.until_us >= WORKED_US;
-    return !str_equal(release->outcome, "superseded");
-}
-
 static bool has_states(const struct incidents *incidents, const struct action *release)
 {
-    const struct workload_time start = {release->time.namespace, release->time.owner, 0,
-                                        release->time.since_us};
-    return !release->is_found && !older_applies(incidents, &start);
+    const struct workload_time *time = &release->time;
+    return !release->is_found &&
+           members_have_states(&incidents->members, time->namespace, time->owner, time->since_us);
 }
 
 /* Whether pods ran the revision before this time, and it worked: one of them served for a while, or one was
@@ -107,7 +97,7 @@ static bool is_rollback(const struct incidents *incidents, const struct action *
     if (!restored)
         return !has_states(incidents, undo) || is_known_to_have_served(incidents, undo);
     if (!has_states(incidents, restored))
-        return had_worked_by_its_record(restored);
+        return older_release_had_worked(restored);
     if (restored->is_rolled_back)
         return false;
     return restored->is_undo ||

@@ -12,6 +12,10 @@ int trouble_find(const struct audit *audit, struct whole_operation *operation, s
 
 /* It had a trouble, a failure or a recreation, whatever its outcome. */
 bool operation_is_troubled(const struct whole_operation *operation);
+/* A scale that adds replicas, and had trouble. */
+bool operation_is_failed_scale_up(const struct whole_operation *operation);
+/* Its end, or the last time at which it is known to have been under way. */
+int64_t operation_known_until_us(const struct audit *audit, const struct whole_operation *operation);
 /* A wait for a pod that did not become Ready, and that is longer than a usual start. */
 bool wait_never_started(const struct journal_wait_record *wait);
 

@@ -2,7 +2,6 @@
 #include "audit/judge/verdicts.h"
 
 #include "audit/judge/failures.h"
-#include "audit/judge/older.h"
 #include "audit/judge/rollbacks.h"
 #include "audit/judge/rollouts.h"
 #include "journal/history.h"
@@ -21,8 +20,8 @@ static bool is_beyond_states(const struct incidents *incidents, const struct sig
 {
     if (str_equal(sign->reason, "Unschedulable") || sign_is_of_primary(sign))
         return true;
-    return older_applies(
-        incidents, &(struct workload_time){sign->time.namespace, sign->time.owner, 0, sign->time.since_us});
+    return !members_have_states(&incidents->members, sign->time.namespace, sign->time.owner,
+                                sign->time.since_us);
 }
 
 /* Then the revision recovered by itself, and a later return to it is a rollback to something that worked. */
@@ -118,20 +117,47 @@ void verdicts_judge(struct incidents *incidents, int64_t until_us)
     }
 }
 
+/* When the action ended, or the end of the record if it is still open. */
+static int64_t lasted_until_us(const struct incidents *incidents, const struct action *action)
+{
+    const struct audit_journal *journal = action->operation.journal ?: incidents->audit->journals;
+    return action->time.until_us ?: audit_known_until_us(incidents->audit, journal);
+}
+
+/* The window has a margin on each side of the report's range. So only a long operation can be in that range,
+ * and have outages outside the window. Example: a rollout under OnDelete takes three days. */
+static bool may_lack_outages(const struct action *action, int64_t until_us, const struct audit_filter *window)
+{
+    if (action->is_edit || action->is_found)
+        return false;
+    bool is_long = action->hold.by || until_us - action->time.since_us > READING_MARGIN_US;
+    bool began_earlier = action->time.since_us < window->since_us;
+    bool ended_later = window->until_us && until_us > window->until_us;
+    return is_long && (began_earlier || ended_later);
+}
+
+/* The release to which a rollback returns can be older than the window. */
+static bool may_lack_restored(const struct incidents *incidents, const struct action *action,
+                              const struct audit_filter *window)
+{
+    if (!window->since_us || !action->is_undo || !action->restores)
+        return false;
+    return !rollbacks_find_restored(incidents, action);
+}
+
 bool verdicts_mark_partial(struct incidents *incidents, const struct audit_filter *window)
 {
     bool is_partial = false;
-    EACH (release, incidents->actions, incidents->action_count) {
-        int64_t until_us = release->time.until_us
-                               ?: audit_known_until_us(incidents->audit, release->operation.journal
-                                                                             ?: incidents->audit->journals);
+    EACH (action, incidents->actions, incidents->action_count) {
+        int64_t until_us = lasted_until_us(incidents, action);
         if (until_us < window->since_us)
             continue;
-        is_partial |= window->since_us && release->is_undo && release->restores &&
-                      !rollbacks_find_restored(incidents, release);
-        if (release->is_rollout && release->hold.by &&
-            (release->time.since_us < window->since_us || (window->until_us && until_us > window->until_us)))
-            is_partial = releases_row(&incidents->releases, release->operation)->may_lack_outages = true;
+        if (may_lack_restored(incidents, action, window))
+            is_partial = true;
+        if (may_lack_outages(action, until_us, window)) {
+            releases_row(&incidents->releases, action->operation)->may_lack_outages = true;
+            is_partial = true;
+        }
     }
     return is_partial;
 }

@@ -10,8 +10,8 @@
 
 #include <uthash.h>
 
-/* Judging this many takes about 40 MB. */
-enum { BATCH_NOTES = 50000 };
+/* Judging this many takes about 32 MB. */
+enum { BATCH_NOTES = 40000 };
 enum { NO_BUCKET, BUCKET_FIRST, BUCKET_END = UINT8_MAX + 1 };
 
 /* The entries of one journal, from the first note in the range to the last. */

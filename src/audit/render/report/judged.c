@@ -33,7 +33,7 @@ int judged_read_notes(struct judged *history, struct audit *audit, const struct 
     }
     history->notes = &history->selected;
     r = notes_read(audit, filter, &history->selected, err);
-    releases_correct(&history->incidents.releases, audit, filter, &history->selected);
+    releases_replace_outages(&history->incidents.releases, audit, filter, &history->selected);
     return r;
 }
 
