@@ -130,6 +130,12 @@ void edits_observe(struct controller *controller, const cJSON *object, bool is_n
 /* The set's revision with the lowest number above this one, or NULL. */
 const struct cached_revision *revisions_next(const struct recorder *recorder, const struct recorded_set *set,
                                              int64_t number);
+/* Over the set's revisions, from the lowest number up. */
+#define EACH_REVISION(each, recorder, set) \
+    for (const struct cached_revision *(each) = revisions_next((recorder), (set), 0); (each); \
+         (each) = revisions_next((recorder), (set), (each)->number))
+/* "UID/NUMBER", which names a release in every journal. The caller frees it. */
+char *revisions_identity(const struct cached_revision *revision);
 /* When an undo last brought the revision back, or 0 if that is unknown or never happened. */
 int64_t revisions_reused_us(const struct recorded_set *set, const struct cached_revision *revision);
 /* NULL until the status and the cache have caught up with the spec. */
@@ -142,6 +148,12 @@ void revisions_follow(struct recorder *recorder, struct recorded_set *set, const
 bool revisions_include(const struct recorder *recorder, const struct recorded_set *set, const cJSON *rollout);
 /* The detail of the oldest release up to this number that the journal lacks, or NULL. The caller frees it. */
 cJSON *revisions_next_found(const struct recorder *recorder, const struct recorded_set *set, int64_t last);
+
+/* rollout_detail.c */
+/* The detail of the rollout to this revision. change is its edit, or NULL if that is not known. The caller frees the result. */
+cJSON *rollout_describe(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *to, const struct change *change);
+/* For a first revision: sets `from` and `to` by the deleted StatefulSet that had the same name. */
+void rollout_describe_predecessor(const struct recorded_set *set, const struct cached_revision *update, cJSON *detail);
 
 /* progress.c */
 /* Ends the rollout and the scale that are done. Returns the action of the rollout's wait, or NULL. */

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Notes have no index by owner, so one pass over them makes one: it hashes each owner to a bucket. A batch is
- * a range of buckets. */
+ * Notes have no index by owner, so one pass over them makes one: it hashes each owner to one of 255
+ * buckets, and keeps a byte for each entry with the bucket of that entry. A batch is a range of buckets.
+ *
+ * Example: the buckets 1 to 40 have 40,000 notes together, so they are the first batch. Reading it lists
+ * the entries whose byte is in that range. */
 #include "audit/load/batches.h"
 
+#include "audit/load/glance.h"
 #include "audit/load/nearby.h"
 #include "audit/times.h"
 #include "journal/history.h"
@@ -57,17 +61,16 @@ static uint8_t bucket_of(const char *namespace, const char *name, size_t name_le
     return (uint8_t)(BUCKET_FIRST + (of_namespace + of_name) % (BUCKET_END - BUCKET_FIRST));
 }
 
-/* Parsing each detail would double the time of a report. A note of an early version can lack its owner, but
- * the name of a pod begins with that of its workload. No report judges a note that has no object. */
+/* A note of an early version can lack its owner, but the name of a pod begins with that of its workload. No report judges a note that has no object. */
 static uint8_t bucket_of_note(const struct journal_entry *note)
 {
-    static const char key[] = "\"" HISTORY_OWNER "\":\"";
     if (!note->namespace || !note->name)
         return NO_BUCKET;
-    const char *found = strstr(note->detail ?: "", key), *kind = found ? found + strlen(key) : "";
-    const char *slash = kind + strcspn(kind, "/\"");
-    if (*slash == '/')
-        return bucket_of(note->namespace, slash + 1, strcspn(slash + 1, "\""));
+    size_t length = 0;
+    const char *owner = glance_string(note->detail, HISTORY_OWNER, &length); /* Kind/name */
+    const char *slash = owner ? memchr(owner, '/', length) : NULL;
+    if (slash)
+        return bucket_of(note->namespace, slash + 1, (size_t)(owner + length - (slash + 1)));
     const char *dash = str_equal(note->object, "Pod") ? strrchr(note->name, '-') : NULL;
     return bucket_of(note->namespace, note->name, dash ? (size_t)(dash - note->name) : strlen(note->name));
 }
@@ -193,7 +196,8 @@ bool batches_next(struct audit *audit, int result)
     }
     batches->first = batches->end;
     size_t notes = 0;
-    while (batches->end < BUCKET_END && notes * (batches->is_halved ? 2 : 1) < notes_in_batch(audit))
+    size_t enough = batches->is_halved ? (notes_in_batch(audit) + 1) / 2 : notes_in_batch(audit);
+    while (batches->end < BUCKET_END && notes < enough)
         notes += batches->notes[batches->end++];
     return true;
 }

@@ -1,33 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Many notes only repeat a state. But one that gains or loses Ready surely begins a new one, so a member
- * needs only the notes from two such flips before the range to two after it. */
+ * Selects the `member` notes from which the states of a time range follow, so that a report on one day
+ * need not judge the notes of a year.
+ *
+ * Many notes only repeat a state, so the last note before the range does not say when its state began. But
+ * a note in which the pod gains or loses Ready surely begins a new one. Such a note is a flip here. A
+ * member needs its notes from the second-last flip before the range to the second flip after it.
+ *
+ * Example, with F for a flip, n for any other note, and brackets around the range:
+ *
+ *     F n F n n F n [ n F n ] n F n F n F
+ *         ^------- selected --------^ */
 #include "audit/load/nearby.h"
 
+#include "audit/load/glance.h"
 #include "audit/times.h"
 #include "journal/members.h"
 
 #include <uthash.h>
 
-enum { FLIPS_KEPT = 2 };
+enum { FLIPS_AFTER = 2 };
 
+/* What the notes so far say of one member. */
 struct member {
-    bool is_ready, has_reached_range;
-    int64_t flips_before[FLIPS_KEPT]; /* their sequence numbers, oldest first; or 0 */
-    int flips_after;
-    int64_t last_seq; /* that is needed */
+    bool has_note, is_ready;
+    bool has_reached_range;
+    int64_t last_flip_seq;  /* before the range, or 0 */
+    int64_t first_seq;      /* of the flip before that one, or 0: its notes are selected from there on */
+    int flips_after;        /* the range */
     UT_hash_handle hh;
     char key[]; /* its namespace and its pod, each with a NUL */
+};
+
+/* A note that is selected unless two later flips still precede the range. */
+struct candidate {
+    int64_t seq;
+    const struct member *member;
 };
 
 struct search {
     const struct audit_filter *range;
     struct member *members;
     size_t unfinished; /* members that need more notes */
-    struct candidate {
-        int64_t seq;
-        const struct member *member;
-    } *candidates;
+    struct candidate *candidates;
     size_t count;
     struct buf key;
 };
@@ -49,40 +64,59 @@ static struct member *find_member(struct search *search, const struct journal_en
     return member;
 }
 
+static bool is_finished(const struct member *member)
+{
+    return member->flips_after >= FLIPS_AFTER;
+}
+
+static bool is_after_range(const struct search *search, const struct journal_entry *note)
+{
+    return search->range->until_us && note->at_us >= search->range->until_us;
+}
+
 static void take_flip(struct search *search, struct member *member, const struct journal_entry *note)
 {
     if (!member->has_reached_range) {
-        memmove(member->flips_before, member->flips_before + 1,
-                (FLIPS_KEPT - 1) * sizeof *member->flips_before);
-        member->flips_before[FLIPS_KEPT - 1] = note->seq;
-    } else if (search->range->until_us && note->at_us >= search->range->until_us) {
-        search->unfinished -= ++member->flips_after == FLIPS_KEPT;
+        member->first_seq = member->last_flip_seq;
+        member->last_flip_seq = note->seq;
+    } else if (is_after_range(search, note)) {
+        member->flips_after++;
+        if (is_finished(member))
+            search->unfinished--;
     }
 }
 
+static void add_candidate(struct search *search, struct member *member, const struct journal_entry *note)
+{
+    bool is_ready = glance_is_true(note->detail, MEMBER_READY);
+    bool has_changed = !member->has_note || is_ready != member->is_ready;
+    if (note->at_us >= search->range->since_us)
+        member->has_reached_range = true;
+    if (has_changed && !glance_is_true(note->detail, MEMBER_REPEATED))
+        take_flip(search, member, note);
+    member->has_note = true;
+    member->is_ready = is_ready;
+    APPEND(search->candidates, search->count, (struct candidate){note->seq, member});
+}
+
+/* Returns whether to read on. */
 static bool take_note(void *context, const struct journal_entry *note)
 {
     struct search *search = context;
     if (!note->namespace || !note->name || !note->detail)
         return true;
-    const int64_t until_us = search->range->until_us;
     struct member *member = find_member(search, note);
-    if (member->flips_after >= FLIPS_KEPT && note->at_us < until_us) { /* the clock went back */
+    bool has_clock_gone_back = is_finished(member) && !is_after_range(search, note);
+    if (has_clock_gone_back) {
         member->flips_after = 0;
         search->unfinished++;
     }
-    if (member->flips_after < FLIPS_KEPT) {
-        bool is_ready = strstr(note->detail, "\"" MEMBER_READY "\":true") != NULL;
-        bool flips = (is_ready != member->is_ready || !member->last_seq) &&
-                     !strstr(note->detail, "\"" MEMBER_REPEATED "\":");
-        member->has_reached_range |= note->at_us >= search->range->since_us;
-        if (flips)
-            take_flip(search, member, note);
-        member->is_ready = is_ready;
-        member->last_seq = note->seq;
-        APPEND(search->candidates, search->count, (struct candidate){note->seq, member});
-    }
-    return !until_us || search->unfinished > 0 || note->at_us < until_us + NOTE_SEARCH_US;
+    if (!is_finished(member))
+        add_candidate(search, member, note);
+    if (!search->range->until_us || search->unfinished > 0)
+        return true;
+    /* Another member can have its first note later, for a state that began in the range. */
+    return note->at_us < search->range->until_us + NOTE_SEARCH_US;
 }
 
 int nearby_find_states(const struct audit_journal *journal, const struct audit_filter *range,
@@ -96,8 +130,9 @@ int nearby_find_states(const struct audit_journal *journal, const struct audit_f
     int r = journal_read_entries(journal->reader, &notes, take_note, &search, err);
     for (size_t i = 0; r == 0 && i < search.count; i++) {
         const struct member *member = search.candidates[i].member;
-        if (search.candidates[i].seq >= member->flips_before[0])
-            each(context, search.candidates[i].seq, member->key, member->key + strlen(member->key) + 1);
+        const char *namespace = member->key, *pod = namespace + strlen(namespace) + 1;
+        if (search.candidates[i].seq >= member->first_seq)
+            each(context, search.candidates[i].seq, namespace, pod);
     }
     FREE_TABLE(search.members, free);
     free(search.candidates);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * A member's state can be of any age, so no time range selects the notes that tell it. This finds them
- * without parsing any, which is what takes the time. */
+ * with a glance at each, because parsing them is what takes the time. */
 #pragma once
 
 #include "audit/audit.h"
