@@ -131,8 +131,8 @@ void edits_observe(struct controller *controller, const cJSON *object, bool is_n
 const struct cached_revision *revisions_next(const struct recorder *recorder, const struct recorded_set *set,
                                              int64_t number);
 /* Over the set's revisions, from the lowest number up. */
-#define EACH_REVISION(each, recorder, set) \
-    for (const struct cached_revision *(each) = revisions_next((recorder), (set), 0); (each); \
+#define EACH_REVISION(each, recorder, set)                                                                   \
+    for (const struct cached_revision *(each) = revisions_next((recorder), (set), 0); (each);                \
          (each) = revisions_next((recorder), (set), (each)->number))
 /* "UID/NUMBER", which names a release in every journal. The caller frees it. */
 char *revisions_identity(const struct cached_revision *revision);
@@ -150,10 +150,13 @@ bool revisions_include(const struct recorder *recorder, const struct recorded_se
 cJSON *revisions_next_found(const struct recorder *recorder, const struct recorded_set *set, int64_t last);
 
 /* rollout_detail.c */
-/* The detail of the rollout to this revision. change is its edit, or NULL if that is not known. The caller frees the result. */
-cJSON *rollout_describe(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *to, const struct change *change);
+/* The detail of the rollout to this revision. change is its edit, or NULL if that is not known. The caller
+ * frees the result. */
+cJSON *rollout_describe(const struct recorder *recorder, const struct recorded_set *set,
+                        const struct cached_revision *to, const struct change *change);
 /* For a first revision: sets `from` and `to` by the deleted StatefulSet that had the same name. */
-void rollout_describe_predecessor(const struct recorded_set *set, const struct cached_revision *update, cJSON *detail);
+void rollout_describe_predecessor(const struct recorded_set *set, const struct cached_revision *update,
+                                  cJSON *detail);
 
 /* progress.c */
 /* Ends the rollout and the scale that are done. Returns the action of the rollout's wait, or NULL. */

@@ -39,7 +39,8 @@ const struct cached_revision *revisions_next(const struct recorder *recorder, co
 int64_t revisions_reused_us(const struct recorded_set *set, const struct cached_revision *revision)
 {
     bool was_written_again = revision->written_us > revision->created_us + US_PER_S;
-    bool was_adopted = revision->created_us < set->created_us && revision->written_us - set->created_us < ADOPTION_US;
+    bool was_adopted =
+        revision->created_us < set->created_us && revision->written_us - set->created_us < ADOPTION_US;
     return was_written_again && !was_adopted ? revision->written_us : 0;
 }
 
@@ -83,9 +84,11 @@ cJSON *revisions_next_found(const struct recorder *recorder, const struct record
 /* --- a new release -------------------------------------------------------------------------------------- */
 
 /* A pod without an owner is about to be adopted, if the StatefulSet desires its ordinal. */
-static bool is_member(const struct recorded_set *set, const struct set_group *group, const struct cached_pod *pod)
+static bool is_member(const struct recorded_set *set, const struct set_group *group,
+                      const struct cached_pod *pod)
 {
-    return pod->owner_uid ? str_equal(pod->owner_uid, set->uid) : spec_has_ordinal(&group->set->spec, pod->ordinal);
+    return pod->owner_uid ? str_equal(pod->owner_uid, set->uid)
+                          : spec_has_ordinal(&group->set->spec, pod->ordinal);
 }
 
 /* Whether the rollout of the update revision still has work to do. */
@@ -105,7 +108,8 @@ static bool has_pods_to_update(const struct recorded_set *set, const struct set_
     return set->shows_rollout && up < group->set->spec.replicas;
 }
 
-/* At a first start, managedFields can name the managers of later edits than the last release. So only those count that wrote just before its revision was. */
+/* At a first start, managedFields can name the managers of later edits than the last release. So only those
+ * count that wrote just before its revision was. */
 static void forget_later_managers(const struct recorded_set *set, const struct cached_revision *update)
 {
     bool is_first_start = !set->release;
@@ -152,7 +156,8 @@ static bool is_being_rolled_out(const struct recorded_set *set, const struct cac
 }
 
 /* Whether another revision is new or was reused since the baseline, which has the numbers `known`. */
-static bool has_missed_release(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *update, const cJSON *known)
+static bool has_missed_release(const struct recorder *recorder, const struct recorded_set *set,
+                               const struct cached_revision *update, const cJSON *known)
 {
     EACH_REVISION (each, recorder, set)
         if (each != update && json_int64_or(known, each->uid, 0) != each->number)
@@ -160,8 +165,10 @@ static bool has_missed_release(const struct recorder *recorder, const struct rec
     return false;
 }
 
-/* Example: a StatefulSet is deleted and created again with the same template. Its revision then has a new uid. But the name is a hash of the template, so that stays. */
-static bool is_same_template(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *update, const cJSON *known)
+/* Example: a StatefulSet is deleted and created again with the same template. Its revision then has a new
+ * uid. But the name is a hash of the template, so that stays. */
+static bool is_same_template(const struct recorder *recorder, const struct recorded_set *set,
+                             const struct cached_revision *update, const cJSON *known)
 {
     if (!str_equal(update->name, set->revision_name))
         return false;
@@ -172,7 +179,9 @@ static bool is_same_template(const struct recorder *recorder, const struct recor
 }
 
 /* The update revision differs from the baseline's. Whether that needs a rollout in the journal. */
-static bool is_new_rollout(const struct recorder *recorder, const struct recorded_set *set, const struct set_group *group, const struct cached_revision *update, const cJSON *known)
+static bool is_new_rollout(const struct recorder *recorder, const struct recorded_set *set,
+                           const struct set_group *group, const struct cached_revision *update,
+                           const cJSON *known)
 {
     if (is_being_rolled_out(set, update))
         return false;
@@ -185,7 +194,8 @@ static bool is_new_rollout(const struct recorder *recorder, const struct recorde
 }
 
 /* Records the rollout, if it is one, and moves the baseline to this release. */
-static void take_release(struct recorder *recorder, struct recorded_set *set, const struct set_group *group, const struct cached_revision *update)
+static void take_release(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
+                         const struct cached_revision *update)
 {
     CLEANUP_JSON cJSON *known = object_parse(set->revisions);
     CLEANUP_JSON cJSON *numbers = json_new_object();

@@ -15,8 +15,11 @@
 
 /* --- the revision that a release replaced --------------------------------------------------------------- */
 
-/* Finds the revision that had the number just before `to`, and that an undo has moved to a higher one. `known` has the baseline's numbers by uid. Returns NULL if that is not certain. */
-static const struct cached_revision *find_moved(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *to, const cJSON *known)
+/* Finds the revision that had the number just before `to`, and that an undo has moved to a higher one.
+ * `known` has the baseline's numbers by uid. Returns NULL if that is not certain. */
+static const struct cached_revision *find_moved(const struct recorder *recorder,
+                                                const struct recorded_set *set,
+                                                const struct cached_revision *to, const cJSON *known)
 {
     const struct cached_revision *older = NULL;
     int candidates = 0; /* the revisions after `to` that existed when it was created */
@@ -30,14 +33,17 @@ static const struct cached_revision *find_moved(const struct recorder *recorder,
         if (each->created_us < to->created_us)
             older = each;
     }
-    /* Without the baseline, a single candidate is the one. But not if the history limit can have removed another, or if `to` has been moved itself. */
+    /* Without the baseline, a single candidate is the one. But not if the history limit can have removed
+     * another, or if `to` has been moved itself. */
     bool may_lack_earlier = to->number != 2 && revisions_next(recorder, set, 0) == to;
     bool was_moved = to->written_us > to->created_us + US_PER_S;
     return candidates == 1 && !may_lack_earlier && !was_moved ? older : NULL;
 }
 
 /* NULL for a first release, and if that revision is not known. */
-static const struct cached_revision *find_replaced(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *to, const cJSON *known)
+static const struct cached_revision *find_replaced(const struct recorder *recorder,
+                                                   const struct recorded_set *set,
+                                                   const struct cached_revision *to, const cJSON *known)
 {
     const struct cached_revision *before = NULL;
     EACH_REVISION (each, recorder, set)
@@ -48,7 +54,8 @@ static const struct cached_revision *find_replaced(const struct recorder *record
 }
 
 /* When the newest of the revisions with a lower number was created, or 0. */
-static int64_t newest_before_us(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *to)
+static int64_t newest_before_us(const struct recorder *recorder, const struct recorded_set *set,
+                                const struct cached_revision *to)
 {
     int64_t newest_us = 0;
     EACH_REVISION (each, recorder, set)
@@ -70,7 +77,8 @@ static bool images_differ(const char *from, const char *to)
 }
 
 /* They are the first container's images if those differ, and else the names of the revisions. */
-static void add_from_and_to(cJSON *detail, const struct cached_revision *from, const struct cached_revision *to)
+static void add_from_and_to(cJSON *detail, const struct cached_revision *from,
+                            const struct cached_revision *to)
 {
     if (!from) {
         json_add_str(detail, HISTORY_FROM, "");
@@ -83,7 +91,8 @@ static void add_from_and_to(cJSON *detail, const struct cached_revision *from, c
 }
 
 /* from may be NULL. */
-static cJSON *describe_change(const struct recorded_set *set, const struct cached_revision *from, const struct cached_revision *to, struct change change)
+static cJSON *describe_change(const struct recorded_set *set, const struct cached_revision *from,
+                              const struct cached_revision *to, struct change change)
 {
     CLEANUP_JSON cJSON *before = from ? object_parse(from->template_text) : NULL;
     CLEANUP_JSON cJSON *spec = json_make("{template: %p}", object_parse(to->template_text));
@@ -113,8 +122,10 @@ static void add_time(cJSON *detail, int64_t changed_us, int64_t after_us)
         json_add_int64(detail, HISTORY_AFTER_US, after_us);
 }
 
-/* A revision gets the StatefulSet's annotations when it is created, also a change-cause that is left from an earlier edit. So the cause is its own only if it is new. */
-static bool has_own_cause(const struct recorded_set *set, const struct cached_revision *from, const struct cached_revision *to)
+/* A revision gets the StatefulSet's annotations when it is created, also a change-cause that is left from an
+ * earlier edit. So the cause is its own only if it is new. */
+static bool has_own_cause(const struct recorded_set *set, const struct cached_revision *from,
+                          const struct cached_revision *to)
 {
     if (!to->cause)
         return false;
@@ -125,7 +136,8 @@ static bool has_own_cause(const struct recorded_set *set, const struct cached_re
 
 /* --- the detail ----------------------------------------------------------------------------------------- */
 
-cJSON *rollout_describe(const struct recorder *recorder, const struct recorded_set *set, const struct cached_revision *to, const struct change *change)
+cJSON *rollout_describe(const struct recorder *recorder, const struct recorded_set *set,
+                        const struct cached_revision *to, const struct change *change)
 {
     CLEANUP_JSON cJSON *known = object_parse(set->revisions);
     const struct cached_revision *from = find_replaced(recorder, set, to, known);
@@ -155,7 +167,8 @@ cJSON *rollout_describe(const struct recorder *recorder, const struct recorded_s
 }
 
 /* The revisions of a deleted StatefulSet are gone, so only the baseline knows what its successor replaces. */
-void rollout_describe_predecessor(const struct recorded_set *set, const struct cached_revision *update, cJSON *detail)
+void rollout_describe_predecessor(const struct recorded_set *set, const struct cached_revision *update,
+                                  cJSON *detail)
 {
     bool by_image = images_differ(set->image, update->first_image);
     json_set_str(detail, HISTORY_FROM, by_image ? set->image : set->revision_name);

@@ -324,7 +324,7 @@ static void (*const rules[])(const struct blaming *, const struct run *) = {
 static bool serves_on_revision(const struct noted_state *state)
 {
     EACH (container, state->containers, state->container_count)
-        if (container->stop_by_us == INT64_MAX)
+        if (container->stop_by_us == STOP_FOR_NEW_IMAGE)
             return false;
     return state->is_ready;
 }

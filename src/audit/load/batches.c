@@ -61,7 +61,8 @@ static uint8_t bucket_of(const char *namespace, const char *name, size_t name_le
     return (uint8_t)(BUCKET_FIRST + (of_namespace + of_name) % (BUCKET_END - BUCKET_FIRST));
 }
 
-/* A note of an early version can lack its owner, but the name of a pod begins with that of its workload. No report judges a note that has no object. */
+/* A note of an early version can lack its owner, but the name of a pod begins with that of its workload. No
+ * report judges a note that has no object. */
 static uint8_t bucket_of_note(const struct journal_entry *note)
 {
     if (!note->namespace || !note->name)

@@ -8,7 +8,8 @@
 
 #include "base/buf.h"
 
-/* The text follows an opening quote. Returns its length up to the closing one, or to the end of the detail. */
+/* The text follows an opening quote. Returns its length up to the closing one, or to the end of the detail.
+ */
 static size_t string_length(const char *text)
 {
     size_t length = 0;

@@ -8,5 +8,6 @@
 
 /* These take a detail as the journal writes it, without spaces between its tokens. It may be NULL. */
 bool glance_is_true(const char *detail, const char *key);
-/* The start of the string's text within the detail, with any escapes as they are; NULL if the member is no string. */
+/* The start of the string's text within the detail, with any escapes as they are; NULL if the member is no
+ * string. */
 const char *glance_string(const char *detail, const char *key, size_t *ret_length);

@@ -27,11 +27,13 @@ struct member_container {
     int64_t started_us, finished_us;
 
     /* From members_find_changes(). */
-    int exits;    /* in this pod so far */
-    int failures; /* the exits since the previous state that no update or deletion asked for */
-    /* An update has asked for an exit, which is expected by then. INT64_MAX: the old image still runs. */
-    int64_t stop_by_us;
+    int exits;          /* in this pod so far */
+    int failures;       /* the exits since the previous state that no update or deletion asked for */
+    int64_t stop_by_us; /* an update has asked for an exit, which is expected by then; or 0 */
 };
+
+/* As stop_by_us: the old image still runs, so the next exit is the update's, whenever it comes. */
+#define STOP_FOR_NEW_IMAGE INT64_MAX
 
 struct member_volume {
     const char *claim, *uid, *volume, *capacity; /* claim: the PVC's name */

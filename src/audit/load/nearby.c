@@ -25,9 +25,9 @@ enum { FLIPS_AFTER = 2 };
 struct member {
     bool has_note, is_ready;
     bool has_reached_range;
-    int64_t last_flip_seq;  /* before the range, or 0 */
-    int64_t first_seq;      /* of the flip before that one, or 0: its notes are selected from there on */
-    int flips_after;        /* the range */
+    int64_t last_flip_seq; /* before the range, or 0 */
+    int64_t first_seq;     /* of the flip before that one, or 0: its notes are selected from there on */
+    int flips_after;       /* the range */
     UT_hash_handle hh;
     char key[]; /* its namespace and its pod, each with a NUL */
 };

@@ -30,7 +30,7 @@ static struct run read_run(const struct review *review, const struct noted_state
         bool runs_old_image = false;
         EACH (container, state->containers, state->container_count) {
             run.failures += container->failures;
-            runs_old_image |= container->stop_by_us == INT64_MAX;
+            runs_old_image |= container->stop_by_us == STOP_FOR_NEW_IMAGE;
         }
         EACH (volume, state->volumes, state->volume_count)
             run.grown = volume->grew_from ? state : run.grown;
