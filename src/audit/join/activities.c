@@ -1,8 +1,16 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the steps and waits of an operation from all its parts, and gives each wait the end that all
+ * journals together show.
+ *
+ * Example: the first leader begins to wait for db-1 at 100, and loses its Lease. The second takes the
+ * rollout over at 130. The first journal has no end of that wait, so it ends at 130, and lasted at most 30
+ * seconds. */
 #include "audit/join/activities.h"
 
 #include "audit/join/joins.h"
 #include "audit/load/filter_values.h"
+#include "audit/load/glance.h"
 #include "audit/load/records.h"
 #include "audit/times.h"
 #include "journal/history.h"
@@ -25,8 +33,9 @@ struct reading {
  * over once the next leader took the operation (0: none did). Returns whether that ended the wait. */
 static bool wait_end_at_takeover(struct journal_wait_record *wait, int64_t taken_over_us)
 {
-    if (taken_over_us < wait->begin.at_us ||
-        (wait->has_end && (!str_equal(wait->outcome, "dropped") || wait->end.at_us < taken_over_us)))
+    bool ended_by_itself =
+        wait->has_end && (!str_equal(wait->outcome, "dropped") || wait->end.at_us < taken_over_us);
+    if (taken_over_us < wait->begin.at_us || ended_by_itself)
         return false;
     wait->has_end = true;
     wait->outcome = "dropped";
@@ -40,8 +49,12 @@ static bool keep_step(void *context, const struct journal_step_record *step)
     const struct reading *reading = context;
     struct journal_step_record *copy = record_copy_step(step);
     APPEND(reading->list->items, reading->list->count,
-           (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us, BOUND_EXACT,
-                             reading->actor});
+           (struct activity){.journal = reading->journal,
+                             .step = copy,
+                             .begin = &copy->intent,
+                             .end_us = step->last_at_us,
+                             .bound = BOUND_EXACT,
+                             .actor = reading->actor});
     return true;
 }
 
@@ -51,9 +64,10 @@ static bool keep_wait(void *context, const struct journal_wait_record *stored)
     const struct reading *reading = context;
     struct journal_wait_record *wait = record_copy_wait(stored);
     enum bound bound = wait->has_end ? BOUND_EXACT : BOUND_AT_LEAST;
-    if (wait_end_at_takeover(wait, reading->taken_over_us) ||
-        (str_equal(wait->outcome, "dropped") && reading->handed_over_us &&
-         reading->handed_over_us - wait->end.at_us < US_PER_S))
+    bool was_taken_over = wait_end_at_takeover(wait, reading->taken_over_us);
+    bool was_dropped_at_handover = str_equal(wait->outcome, "dropped") && reading->handed_over_us &&
+                                   reading->handed_over_us - wait->end.at_us < US_PER_S;
+    if (was_taken_over || was_dropped_at_handover)
         bound = BOUND_AT_MOST;
     if (reading->ended_us && wait->has_end && wait->end.at_us > reading->ended_us) {
         wait->end.at_us = MAX(reading->ended_us, wait->begin.at_us);
@@ -61,8 +75,12 @@ static bool keep_wait(void *context, const struct journal_wait_record *stored)
     }
     int64_t end_us = wait->has_end ? wait->end.at_us : audit_known_until_us(reading->audit, reading->journal);
     APPEND(reading->list->items, reading->list->count,
-           (struct activity){reading->journal, NULL, wait, &wait->begin, MAX(end_us, wait->begin.at_us),
-                             bound, reading->actor});
+           (struct activity){.journal = reading->journal,
+                             .wait = wait,
+                             .begin = &wait->begin,
+                             .end_us = MAX(end_us, wait->begin.at_us),
+                             .bound = bound,
+                             .actor = reading->actor});
     return true;
 }
 
@@ -148,12 +166,11 @@ char *activity_writer(const struct activity *activity)
     return xstrdup_or_null(user ?: activity->actor);
 }
 
-/* It searches the text, because parsing the detail of every step would be slow. */
 bool entry_has_fingerprint(const struct journal_entry *intent, const char *prefix)
 {
-    static const char key[] = "\"fingerprint\":\"";
-    const char *found = intent->detail ? strstr(intent->detail, key) : NULL;
-    return found && str_starts_with(found + strlen(key), prefix);
+    size_t length = 0;
+    const char *fingerprint = glance_string(intent->detail, "fingerprint", &length);
+    return fingerprint && length >= strlen(prefix) && str_starts_with(fingerprint, prefix);
 }
 
 struct wait_search {

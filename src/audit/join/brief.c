@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Sorts the changed fields of an edit into images, hooks and others, and words each sort. brief.h has an
+ * example. */
 #include "audit/join/brief.h"
 
 #include "audit/join/change.h"

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Collects the faults of an operation, each once. Example: two leaders both note that db-1 was OOMKilled,
+ * which makes one fault. */
 #include "audit/join/faults.h"
 
 struct fault fault_of_record(const struct journal_operation_record *record, enum fault_kind kind,

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * No single entry holds an attempt. The step that creates its pod has the start and the number, and a status
- * write has the result. Up to 0.11, a status write named only one success or failure, so the wait for the pod
- * and the HookFailed note stand in for the others. */
+ * Puts the attempts of hooks together from the steps and waits of their operations.
+ *
+ * No single entry holds an attempt. For example, the step `create-pod` at 100 has the start and the number
+ * 2, and the status write at 112 has the result "failed, exit code 1". That is a second attempt which
+ * failed after 12 seconds. Up to 0.11, a status write named only one success or failure, so the wait for
+ * the pod and the HookFailed note stand in for the others. */
 #include "audit/join/hooks.h"
 
 #include "audit/join/operations.h"
@@ -43,6 +46,15 @@ static enum attempt_result result_of(const cJSON *facts)
     return str_equal(result, HISTORY_RESULT_FAILED) ? ATTEMPT_FAILED : ATTEMPT_UNKNOWN;
 }
 
+/* The hook itself has ended, with this result. */
+static bool has_own_result(const struct hook_attempt *attempt)
+{
+    return attempt->result == ATTEMPT_SUCCEEDED || attempt->result == ATTEMPT_POSTPONED ||
+           attempt->result == ATTEMPT_FAILED;
+}
+
+/* --- one attempt ---------------------------------------------------------------------------------------- */
+
 static struct hook_attempt *begin(const struct reading *reading, const struct activity *activity,
                                   const char *hook, const char *pod)
 {
@@ -71,7 +83,9 @@ static void finish(const struct reading *reading, struct hook_attempt *attempt, 
     attempt->result = result;
     attempt->ended_us = MAX(at_us, attempt->begun_us);
     /* Without a number, its start is in a journal that was not read. */
-    attempt->bound = result <= ATTEMPT_RUNNING || attempt->number == NOT_KNOWN ? BOUND_AT_LEAST : BOUND_EXACT;
+    bool lacks_start = attempt->number == NOT_KNOWN;
+    bool lacks_end = result == ATTEMPT_UNKNOWN || result == ATTEMPT_RUNNING;
+    attempt->bound = bound_at_least_if(lacks_start || lacks_end);
     attempt->failure = arena_copy_text(&reading->hooks->arena, failure);
     attempt->cause = NULL;
     attempt->exit_code = result == ATTEMPT_SUCCEEDED && attempt->pod ? 0 : NOT_KNOWN;
@@ -92,8 +106,9 @@ static void leave_open(const struct reading *reading, struct hook_attempt *attem
 {
     const struct whole_operation *operation = reading->operation;
     const struct journal_meta *meta = operation->parts[operation->part_count - 1].journal->meta;
-    if (!operation->record.outcome && meta->lives &&
-        (!attempt->is_manual || meta->newest_run == attempt->observer.id))
+    /* A controller resumes a hook after a restart, but another run of neosetctl does not. */
+    bool is_watched = meta->lives && (!attempt->is_manual || meta->newest_run == attempt->observer.id);
+    if (!operation->record.outcome && is_watched)
         finish(reading, attempt, ATTEMPT_RUNNING, reading->audit->now_us, NULL);
     else
         finish(reading, attempt, ATTEMPT_UNKNOWN, attempt->ended_us, NULL);
@@ -104,8 +119,9 @@ static struct hook_attempt *find(const struct reading *reading, const struct tit
 {
     for (size_t i = reading->hooks->count; i-- > reading->hooks->first_recent;) {
         struct hook_attempt *attempt = &reading->hooks->items[i];
-        if (!attempt->is_manual && attempt->begun_us <= at_us && str_equal(attempt->pod, title->pod) &&
-            str_equal(attempt->hook, title->hook) &&
+        if (attempt->is_manual || attempt->begun_us > at_us)
+            continue;
+        if (str_equal(attempt->pod, title->pod) && str_equal(attempt->hook, title->hook) &&
             str_equal(attempt->namespace, reading->operation->record.namespace))
             return attempt;
     }
@@ -121,6 +137,8 @@ static struct hook_attempt *find_or_begin(const struct reading *reading, const s
     attempt->is_for_eviction |= title->is_for_eviction;
     return attempt;
 }
+
+/* --- what each step and wait says ----------------------------------------------------------------------- */
 
 /* run-hook has one attempt, and the result is that of its operation. */
 static void add_manual(const struct reading *reading, const struct activity *create,
@@ -188,7 +206,7 @@ static void take_wait(const struct reading *reading, const struct activity *wait
     if (!hooks || !read_title(hooks->child, &title))
         return;
     struct hook_attempt *attempt = find_or_begin(reading, wait, &title);
-    if (attempt->result >= ATTEMPT_SUCCEEDED)
+    if (has_own_result(attempt))
         return;
     if (wait->end_us - wait->begin->at_us >= HOOK_CATCH_UP_US)
         attempt->observer = (struct run_ref){wait->journal, wait->begin->run};
@@ -225,6 +243,8 @@ static void take_results(const struct reading *reading, const struct activity *w
     JSON_EACH (facts, hooks)
         take_result(reading, write, facts);
 }
+
+/* --- all attempts --------------------------------------------------------------------------------------- */
 
 void hooks_add(struct hook_attempts *hooks, const struct audit *audit,
                const struct whole_operation *operation, const struct activities *activities)
@@ -300,6 +320,8 @@ struct hook_attempt *hooks_find_runner(const struct hook_attempts *hooks, const 
     return NULL;
 }
 
+/* --- hooks that move the primary ------------------------------------------------------------------------ */
+
 struct label_move label_move_of_failover(const struct failover *failover)
 {
     return (struct label_move){.namespace = failover->namespace,
@@ -337,8 +359,9 @@ bool hook_moved_primary(const struct hook_attempt *attempt, const struct label_m
     if (attempt->ended_us >= change->at_us)
         return is_switchover || attempt->is_manual;
     /* Once a rollout has updated the pod, its changes of role no longer count towards the rollout. */
-    bool is_awaited = attempt->is_manual || attempt->is_for_eviction ||
-                      !str_equal(attempt->hook, "beforeUpdate") || change->is_in_rollout;
+    bool is_for_rollout =
+        str_equal(attempt->hook, "beforeUpdate") && !attempt->is_manual && !attempt->is_for_eviction;
+    bool is_awaited = !is_for_rollout || change->is_in_rollout;
     return is_switchover && is_awaited && attempt->result == ATTEMPT_SUCCEEDED;
 }
 
@@ -347,10 +370,13 @@ const struct hook_attempt *hooks_find_cause(const struct hook_attempts *hooks,
 {
     const struct hook_attempt *found = NULL;
     EACH (attempt, hooks->items, hooks->count) {
-        if (attempt->begun_us > change->at_us || attempt->ended_us + HOOK_SWITCHOVER_US < change->at_us ||
-            !str_equal(attempt->owner, change->owner) || !str_equal(attempt->namespace, change->namespace))
+        bool is_near =
+            attempt->begun_us <= change->at_us && change->at_us <= attempt->ended_us + HOOK_SWITCHOVER_US;
+        if (!is_near || !str_equal(attempt->owner, change->owner) ||
+            !str_equal(attempt->namespace, change->namespace))
             continue;
-        if (hook_moved_primary(attempt, change) || (!found && attempt->ended_us >= change->at_us))
+        bool was_running = attempt->ended_us >= change->at_us;
+        if (hook_moved_primary(attempt, change) || (!found && was_running))
             found = attempt;
     }
     return found;

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Gives each problem of a workload its end. A problem is a notice that lasts, such as a stall.
+ *
+ * Example: "Stalled" is noted at 100, and its end at 400. If another leader took over at 300 instead, the
+ * first journal has no end. The problem then lasted until 300 at most, and the new leader notes it anew if
+ * it goes on. */
 #include "audit/join/notices.h"
 
 #include "audit/join/gaps.h"
@@ -60,7 +66,27 @@ static int compare_terms(const void *a, const void *b)
     return COMPARE(((const struct term *)a)->at_us, ((const struct term *)b)->at_us);
 }
 
-/* Only the journal that has a problem's start gets its end. Another leader notes it anew if it lasts. */
+/* Only the journal that has a problem's start gets its end. Another leader notes it anew if it lasts. terms
+ * are those that began after the problem. */
+static void end_at_takeover(struct noted_notice *problem, const struct term *terms, size_t count)
+{
+    EACH (term, terms, count) {
+        if (!problem->is_open && term->at_us > problem->until_us)
+            return;
+        if (term->journal != problem->run.journal) {
+            problem->until_us = MAX(problem->at_us, term->since_us);
+            problem->is_ended = false;
+            problem->is_open = !term->journal;
+            problem->bound = term->journal ? BOUND_AT_MOST : BOUND_AT_LEAST;
+            return;
+        }
+        /* A controller that restarts notes the end at once, whenever that was. */
+        if (problem->is_ended && problem->until_us - term->at_us < PROBLEM_CATCH_UP_US)
+            problem->bound = BOUND_AT_MOST;
+    }
+}
+
+/* The notices must be sorted by time. */
 static int end_at_takeovers(struct audit *audit, struct notes *notes, struct error **err)
 {
     struct terms terms = {0};
@@ -71,28 +97,30 @@ static int end_at_takeovers(struct audit *audit, struct notes *notes, struct err
         r = journal_read_entries(terms.journal->reader, &epochs, take_epoch, &terms, err);
     }
     SORT(terms.items, terms.count, compare_terms);
-    for (size_t i = 0, first = 0; i < notes->notice_count; i++) {
-        struct noted_notice *problem = &notes->notices[i];
-        if (!problem->lasts)
-            continue;
-        while (first < terms.count && terms.items[first].at_us < problem->at_us)
-            first++;
-        for (size_t k = first;
-             k < terms.count && (problem->is_open || terms.items[k].at_us <= problem->until_us); k++) {
-            const struct term *term = &terms.items[k];
-            if (term->journal != problem->run.journal) {
-                problem->until_us = MAX(problem->at_us, term->since_us);
-                problem->is_ended = false;
-                problem->is_open = !term->journal;
-                problem->bound = term->journal ? BOUND_AT_MOST : BOUND_AT_LEAST;
-                break;
-            }
-            if (problem->is_ended && problem->until_us - term->at_us < PROBLEM_CATCH_UP_US)
-                problem->bound = BOUND_AT_MOST;
-        }
+    EACH_MUTABLE (problem, notes->notices, notes->notice_count) {
+        size_t earlier = COUNT_LEADING(terms.items, terms.count, term, term->at_us < problem->at_us);
+        if (problem->lasts && earlier < terms.count)
+            end_at_takeover(problem, terms.items + earlier, terms.count - earlier);
     }
     free(terms.items);
     return r;
+}
+
+/* next is the following notice about the same problem, or NULL. It ends the problem, or words it anew. */
+static void end_at_next(const struct audit *audit, struct noted_notice *problem, struct noted_notice *next)
+{
+    problem->is_open = !next;
+    problem->is_ended = next && next->type == NOTICE_PROBLEM_ENDED;
+    problem->bound = bound_at_least_if(problem->is_open);
+    if (!next) {
+        problem->until_us = MAX(problem->at_us, audit_known_until_us(audit, problem->run.journal));
+        return;
+    }
+    problem->until_us = next->at_us;
+    if (problem->is_ended)
+        next->has_start = true;
+    else if (str_equal(problem->reason, next->reason) && run_ref_equals(problem->run, next->run))
+        next->since_us = problem->since_us;
 }
 
 static bool repeats_previous(const struct noted_notice *notice)
@@ -113,18 +141,8 @@ int notices_finish(struct audit *audit, const struct audit_filter *range, struct
     for (struct noted_notice *problem = notes->notices; problem < end; problem++) {
         if (!problem->lasts)
             continue;
-        struct noted_notice *next = problem + 1;
-        problem->is_open = next == end || compare_problems(problem, next) != 0;
-        problem->is_ended = !problem->is_open && next->type == NOTICE_PROBLEM_ENDED;
-        if (problem->is_ended)
-            next->has_start = true;
-        else if (!problem->is_open && str_equal(problem->reason, next->reason) &&
-                 run_ref_equals(problem->run, next->run))
-            next->since_us = problem->since_us;
-        problem->bound = problem->is_open ? BOUND_AT_LEAST : BOUND_EXACT;
-        problem->until_us = problem->is_open
-                                ? MAX(problem->at_us, audit_known_until_us(audit, problem->run.journal))
-                                : next->at_us;
+        bool has_next = problem + 1 < end && compare_problems(problem, problem + 1) == 0;
+        end_at_next(audit, problem, has_next ? problem + 1 : NULL);
         /* Later notes were not read. */
         if (range->until_us)
             problem->until_us = MIN(problem->until_us, range->until_us + NOTE_SEARCH_US);

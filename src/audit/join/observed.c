@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Gives the observed operations of a StatefulSet their true times.
+ *
+ * Example: a recorder starts at 12:00, and finds a rollout that was asked for at 11:50. Its begin entry is
+ * from 12:00, but the operation begins at 11:50. */
 #include "audit/join/observed.h"
 
 #include "journal/history.h"

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Small questions about one whole operation, and its release from memory. operation.h describes each
+ * function. */
 #include "audit/join/operation.h"
 
 #include "audit/times.h"
@@ -8,7 +11,9 @@ const char *verdict_text(const struct release_verdict *verdict)
 {
     if (verdict->is_rolled_back)
         return verdict->incident ? "incident-rolled-back" : "rolled-back";
-    return verdict->incident ? "incident" : verdict->has_served ? "served" : NULL;
+    if (verdict->incident)
+        return "incident";
+    return verdict->has_served ? "served" : NULL;
 }
 
 bool operation_is_installation(const struct whole_operation *operation)
