@@ -153,6 +153,20 @@ static void extend_to_recovery(struct incident *incident, const struct sign *sig
     incident->outlasts_signs = true;
 }
 
+/* Example: a user scales a failing pod away. The operation begins a moment after the state that ends the pod's
+ * outage, and is still the response to the incident. */
+static void extend_to_removal(const struct incidents *incidents, struct incident *incident)
+{
+    const struct pod_outage *outage = incident->last ? incident->last->outage : NULL;
+    if (!outage || !outage->is_removed)
+        return;
+    struct workload_time *time = &incident->time;
+    size_t first = incidents_first_action_after(incidents, *time, time->until_us);
+    size_t end = incidents_first_action_after(incidents, *time, time->until_us + SAME_CHANGE_US);
+    if (first < end)
+        time->until_us = incidents->actions[first].time.since_us;
+}
+
 /* Planned outages count too. Example: db-1 is being updated when db-0 crashes, so no pod serves. */
 static void sum_impact(struct incidents *incidents, struct incident *incident)
 {
@@ -300,8 +314,10 @@ void incidents_group(struct incidents *incidents)
         extend(last, sign);
         extend_to_recovery(last, sign);
     }
-    EACH_MUTABLE (incident, incidents->items, incidents->count)
+    EACH_MUTABLE (incident, incidents->items, incidents->count) {
         extend_to_first_loss(incidents, incident);
+        extend_to_removal(incidents, incident);
+    }
     link_actions(incidents);
 }
 
