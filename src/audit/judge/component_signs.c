@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Makes a sign of each outage of a component that the controller has marked as an incident.
+ *
+ * Example: Webservice has no Ready replica from 100 to 160, with the reason CrashLoopBackOff. That is a
+ * sign of its GitLabCore. */
 #include "audit/judge/component_signs.h"
 
 #include "audit/join/components.h"

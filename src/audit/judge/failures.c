@@ -1,4 +1,12 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Finds the releases whose own pods failed. It cuts each member's states into runs, and applies the table
+ * `rules` to each run. A rule that finds a failure blames the rollout of the run's revision, unless a
+ * disruption excuses it.
+ *
+ * Example: db-1 gets revision 3 at 100, and its container exits with code 1 at 130. The rule
+ * container_exits() gives the rollout of revision 3 the failure "Error". Had db-0 been evicted at 128,
+ * nothing would be blamed. */
 #include "audit/judge/failures.h"
 
 #include "audit/join/members/periods.h"
@@ -108,7 +116,9 @@ static int compare_with_disruption(const void *key, const void *item)
 {
     const struct disruption *time = item;
     int64_t at_us = *(const int64_t *)key;
-    return at_us < time->since_us ? -1 : at_us > time->until_us;
+    if (at_us < time->since_us)
+        return -1;
+    return at_us > time->until_us ? 1 : 0;
 }
 
 static const struct disruption *find_disruption(const struct blaming *blaming, int64_t at_us)
@@ -157,7 +167,7 @@ static bool is_exit_of_earlier_revision(const struct blaming *blaming, const str
      * shows the update. */
     const struct noted_state *before = before_update(run);
     bool was_updated_while_down =
-        before ? !before->is_ready : run->first->is_gated || predates_its_revision(blaming, run->first);
+        before ? !before->is_ready : (run->first->is_gated || predates_its_revision(blaming, run->first));
     return was_updated_while_down && failed->started_us < run->first->since_us;
 }
 
@@ -166,8 +176,9 @@ static void container_exits(const struct blaming *blaming, const struct run *run
 {
     for (const struct noted_state *state = run->first; state <= run->last; state++) {
         const struct member_container *failed = state_find_failure(state);
-        if (failed && !is_exit_of_earlier_revision(blaming, run, state, failed) &&
-            !is_excused(blaming, state, state->since_us))
+        if (!failed || is_exit_of_earlier_revision(blaming, run, state, failed))
+            continue;
+        if (!is_excused(blaming, state, state->since_us))
             blame(blaming, run, failed->exit_reason ?: "Error", state->since_us);
     }
 }
@@ -237,11 +248,12 @@ static void pod_loses_ready(const struct blaming *blaming, const struct run *run
     int64_t lost_us = 0;
     for (const struct noted_state *state = run->first; state <= run->last; state++) {
         int64_t before_us = lost_us, at_us = state->since_us;
-        if (state > run->first && state->folded_downs > 0 && !is_excused(blaming, state, state->folded_us))
+        bool has_flapped = state > run->first && state->folded_downs > 0;
+        if (has_flapped && !is_excused(blaming, state, state->folded_us))
             lost_us += MAX(state->folded_down_us, 0);
         const struct member_down *down = state->is_ready ? NULL : member_down_from(run->member, at_us);
-        bool is_own = down && down->is_outage && !down->is_asked && down->first >= run->first;
-        if (is_own && !is_disrupted(state)) {
+        bool went_down_unasked = down && down->is_outage && !down->is_asked;
+        if (went_down_unasked && down->first >= run->first && !is_disrupted(state)) {
             lost_us += missed_us(blaming, state, excused_until_us(blaming, down),
                                  find_well_us(blaming, down->since_us));
             at_us = MAX(down->since_us, down->first->since_us);
@@ -320,6 +332,8 @@ static void (*const rules[])(const struct blaming *, const struct run *) = {
     pod_stays_unready, recreated_pod_stays_unready, new_pod_is_given_up,
 };
 
+/* --- runs ----------------------------------------------------------------------------------------------- */
+
 /* A pod without a readiness gate is still Ready from before its update, until its container restarts. */
 static bool serves_on_revision(const struct noted_state *state)
 {
@@ -343,7 +357,8 @@ static void judge_member(const struct blaming *blaming, const struct noted_state
     for (const struct noted_state *state = member->items; state; state = state_next(state)) {
         if (state_is_deleted(state) || !state->revision)
             continue;
-        struct run run = {member, state, state, .is_new = !str_equal(served, state->revision)};
+        struct run run = {
+            .member = member, .first = state, .last = state, .is_new = !str_equal(served, state->revision)};
         while (!state->is_open && state_runs_same(state, state + 1) && !state[1].is_terminating)
             run.last = ++state;
         run.first_ready = find_first_ready(&run);

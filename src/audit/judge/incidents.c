@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Groups signs into incidents, in one pass over the signs and the actions. */
+ * Groups the bad signs of each workload into incidents, and links each incident with the actions around
+ * it.
+ *
+ * 1. A sign joins the last incident if it begins less than ten minutes after that ended, and no user's
+ *    change lies between them.
+ * 2. An incident lasts from when its workload became short until that has recovered.
+ * 3. It gets the last change before it, the release that its first pod ran, and the actions during it.
+ *
+ * Example: a release begins at 100, db-1 crashes at 130 and at 200, a rollback begins at 260, and db-1
+ * serves at 280. That is one incident from 130 to 280, with the release as its change and the rollback as
+ * its action. */
 #include "audit/judge/incidents.h"
 
 #include "audit/load/objects.h"
 #include "journal/history.h"
+
+/* --- which signs belong together ------------------------------------------------------------------------ */
 
 /* The pod failed in this incident, has not been updated since, and does not go down for this edit. */
 static bool fails_again(const struct incident *incident, const struct sign *sign, const struct action *edit)
@@ -52,6 +64,8 @@ static bool belongs(const struct incidents *incidents, const struct incident *in
     return true;
 }
 
+/* --- when an incident begins and ends ------------------------------------------------------------------- */
+
 /* When the crash ended with which this sign's outage or failover began, or 0. sign may be NULL. */
 static int64_t crash_end_us(const struct sign *sign)
 {
@@ -70,13 +84,25 @@ static bool outlasts_crashes(const struct incident *incident, const struct sign 
     int64_t recovered_us = crash_end_us(incident->last);
     if (stall->time.since_us > recovered_us || stall->time.until_us - recovered_us >= INCIDENTS_APART_US)
         return false;
-    for (size_t i = 0; incident->workload && i < incident->workload->member_count; i++) {
-        const struct noted_state *state =
-            states_at(&incident->workload->members[i], stall->time.until_us - 1);
+    if (!incident->workload)
+        return false;
+    EACH (member, incident->workload->members, incident->workload->member_count) {
+        const struct noted_state *state = states_at(member, stall->time.until_us - 1);
         if (state && state->uid && !state->is_ready)
             return false;
     }
-    return incident->workload != NULL;
+    return true;
+}
+
+/* Whether the sign ends after the incident so far, or with it and says more about that end. */
+static bool reaches_end(const struct incident *incident, const struct sign *sign)
+{
+    if (sign->time.until_us != incident->time.until_us)
+        return sign->time.until_us > incident->time.until_us;
+    /* What is open lasts until the journal's last entry, which can be the end of something else. */
+    bool is_open =
+        (incident->outlasts_signs && !incident->has_end) || (incident->last && incident->last->is_open);
+    return !sign->is_point && !is_open;
 }
 
 /* The sign that ends last says how the incident ended. */
@@ -84,16 +110,14 @@ static void extend(struct incident *incident, const struct sign *sign)
 {
     incident->sign_count = (size_t)(sign - incident->signs) + 1;
     incident->has_bad_outage |= sign->is_down;
-    incident->lost_volumes += str_equal(sign->reason, MEMBERS_VOLUME_LOST);
+    if (str_equal(sign->reason, MEMBERS_VOLUME_LOST))
+        incident->lost_volumes++;
     if (!incident->release && str_equal(sign->name, incident->signs->name))
         incident->release = sign->release;
-    /* What is open lasts until the journal's last entry, which can be the end of something else. */
-    bool must_be_later = sign->is_point || (incident->outlasts_signs && !incident->has_end) ||
-                         (incident->last && incident->last->is_open);
-    if (sign->time.until_us < incident->time.until_us + must_be_later || outlasts_crashes(incident, sign))
+    if (!reaches_end(incident, sign) || outlasts_crashes(incident, sign))
         return;
-    if (!incident->last || sign_has_interval(sign) || sign->is_open ||
-        sign->time.until_us > incident->time.until_us)
+    bool has_own_end = sign_has_interval(sign) || sign->is_open;
+    if (!incident->last || has_own_end || sign->time.until_us > incident->time.until_us)
         incident->last = sign;
     incident->time.until_us = sign->time.until_us;
     incident->outlasts_signs = false;
@@ -153,8 +177,8 @@ static void extend_to_recovery(struct incident *incident, const struct sign *sig
     incident->outlasts_signs = true;
 }
 
-/* Example: a user scales a failing pod away. The operation begins a moment after the state that ends the pod's
- * outage, and is still the response to the incident. */
+/* Example: a user scales a failing pod away. The operation begins a moment after the state that ends the
+ * pod's outage, and is still the response to the incident. */
 static void extend_to_removal(const struct incidents *incidents, struct incident *incident)
 {
     const struct pod_outage *outage = incident->last ? incident->last->outage : NULL;
@@ -166,6 +190,8 @@ static void extend_to_removal(const struct incidents *incidents, struct incident
     if (first < end)
         time->until_us = incidents->actions[first].time.since_us;
 }
+
+/* --- its impact ----------------------------------------------------------------------------------------- */
 
 /* Planned outages count too. Example: db-1 is being updated when db-0 crashes, so no pod serves. */
 static void sum_impact(struct incidents *incidents, struct incident *incident)
@@ -183,7 +209,8 @@ static void sum_impact(struct incidents *incidents, struct incident *incident)
     for (; sign < end && workload_compare(&sign->time, time) == 0 && sign->time.since_us <= time->until_us;
          sign++) {
         bool is_inside = sign->time.until_us > time->since_us && sign->time.since_us < time->until_us;
-        if (!(is_inside || (sign->is_bad && sign >= incident->signs)))
+        bool is_own = sign->is_bad && sign >= incident->signs;
+        if (!is_inside && !is_own)
             continue;
         is_measured |= sign->outage || sign->failover;
         if (sign->overlap)
@@ -197,6 +224,8 @@ static void sum_impact(struct incidents *incidents, struct incident *incident)
         incident->impact = sum;
 }
 
+/* --- its release and its actions ------------------------------------------------------------------------ */
+
 /* The pod's state when it went down, if it got another revision only afterwards. */
 static const struct noted_state *find_outdated(const struct incident *incident)
 {
@@ -204,9 +233,10 @@ static const struct noted_state *find_outdated(const struct incident *incident)
     const struct noted_states *member = workload_find_member(incident->workload, first->name);
     const struct noted_state *before =
         sign_has_interval(first) ? states_at(member, first->time.since_us - 1) : NULL;
-    int64_t until_us = incident->action_count > 0 && !incident->actions->is_repair
-                           ? MIN(first->time.until_us, incident->actions->time.since_us - US_PER_S)
-                           : first->time.until_us;
+    int64_t until_us = first->time.until_us;
+    /* A pod that a user's response replaces says nothing about the failure. */
+    if (incident->action_count > 0 && !incident->actions->is_repair)
+        until_us = MIN(until_us, incident->actions->time.since_us - US_PER_S);
     for (const struct noted_state *later = before; later && later->since_us <= until_us;
          later = state_next(later))
         if (later->uid && !str_equal(later->uid, before->uid))
@@ -214,23 +244,32 @@ static const struct noted_state *find_outdated(const struct incident *incident)
     return NULL;
 }
 
+static bool began_in_rollout(const struct sign *sign, const struct action *rollout)
+{
+    const struct pod_outage *outage = sign->outage;
+    if (part_ref_equals(outage ? outage->operation : sign->operation, rollout->operation))
+        return true;
+    /* A reconstructed outage has no operation, but it names its pod's revision. */
+    if (!outage || !rollout->revision || rollout->is_creation)
+        return false;
+    return str_equal(outage->past.revision, rollout->revision);
+}
+
 /* Only a container's trouble names its release. Otherwise the last rollout does, if it had reached the pod.
  */
 static void find_release(struct incident *incident, const struct action *rollout)
 {
     const struct sign *first = incident->signs;
-    struct part_ref part = first->outage ? first->outage->operation : first->operation;
-    bool is_update = part_ref_equals(part, rollout->operation);
-    is_update |= first->outage && rollout->revision && !rollout->is_creation &&
-                 str_equal(first->outage->past.revision, rollout->revision);
+    bool is_update = began_in_rollout(first, rollout);
     const struct noted_state *outdated = is_update ? NULL : find_outdated(incident);
     if (outdated) {
         incident->release = str_equal(state_image(outdated), rollout->from) ? rollout->from_release : NULL;
         return;
     }
-    bool has_reached = is_update || ((first->is_down || first->exit_code != NOT_KNOWN) &&
-                                     str_equal(rollout->outcome, "completed") &&
-                                     rollout->time.until_us <= first->time.since_us);
+    bool is_of_pod = first->is_down || first->exit_code != NOT_KNOWN;
+    bool had_completed =
+        str_equal(rollout->outcome, "completed") && rollout->time.until_us <= first->time.since_us;
+    bool has_reached = is_update || (is_of_pod && had_completed);
     if (!incident->release && has_reached)
         incident->release = rollout->release;
     if (incident->release ? str_equal(incident->release, rollout->release) : has_reached)
@@ -260,36 +299,60 @@ static bool is_last_before(const struct incidents *incidents, const struct actio
            !incidents_gap_follows(incidents, action, incident->time.since_us);
 }
 
-/* Gives each incident the last change before it, the actions during it, and the next one. */
+/* The user's edit that follows the incident's actions soon after its end, or NULL. */
+static const struct action *find_next_edit(const struct incidents *incidents, const struct incident *incident)
+{
+    const struct action *after = incident->actions + incident->action_count;
+    if (after == incidents->actions + incidents->action_count ||
+        workload_compare(&after->time, &incident->time) != 0)
+        return NULL;
+    bool is_soon = after->time.since_us - incident->time.until_us < INCIDENTS_APART_US;
+    return is_soon && !after->is_repair ? after : NULL;
+}
+
+/* What came last among the actions so far. */
+struct latest {
+    const struct action *change;
+    const struct action *release; /* NULL if the workload was created after it */
+};
+
+static void follow_action(struct latest *latest, const struct action *action)
+{
+    if (action->is_undated)
+        return;
+    if (!action->is_repair)
+        latest->change = action;
+    if (action->is_release)
+        latest->release = action;
+    else if (action->is_creation)
+        latest->release = NULL;
+}
+
+/* Gives each incident the last change before it, the actions during it, and the next one. Both lists are
+ * sorted by workload and time, so one pass is enough. */
 static void link_actions(struct incidents *incidents)
 {
-    const struct action *change = NULL, *rollout = NULL;
-    for (size_t i = 0, next = 0; incidents->action_count > 0 && i < incidents->count; i++) {
-        struct incident *incident = &incidents->items[i];
-        for (size_t first = incidents_first_action_after(incidents, incident->time, incident->time.since_us);
-             next < first; next++) {
-            const struct action *action = &incidents->actions[next];
-            if (action->is_undated)
-                continue;
-            change = action->is_repair ? change : action;
-            if (action->is_release || action->is_creation)
-                rollout = action->is_release ? action : NULL;
-        }
+    if (incidents->action_count == 0)
+        return;
+    struct latest latest = {0};
+    size_t next = 0;
+    EACH_MUTABLE (incident, incidents->items, incidents->count) {
+        size_t first = incidents_first_action_after(incidents, incident->time, incident->time.since_us);
+        size_t end = incidents_first_action_after(incidents, incident->time, incident->time.until_us);
+        for (; next < first; next++)
+            follow_action(&latest, &incidents->actions[next]);
         incident->actions = &incidents->actions[next];
-        incident->action_count =
-            incidents_first_action_after(incidents, incident->time, incident->time.until_us) - next;
-        const struct action *after = incident->actions + incident->action_count;
-        if (after < incidents->actions + incidents->action_count && !after->is_repair &&
-            workload_compare(&after->time, &incident->time) == 0 &&
-            after->time.since_us - incident->time.until_us < INCIDENTS_APART_US)
-            incident->next = after;
-        if (is_last_before(incidents, change, incident))
-            incident->change = change;
-        const struct action *latest = find_release_before_sign(incident) ?: rollout;
-        if (is_last_before(incidents, latest, incident))
-            find_release(incident, latest);
+        incident->action_count = end - next;
+        incident->next = find_next_edit(incidents, incident);
+        if (is_last_before(incidents, latest.change, incident))
+            incident->change = latest.change;
+        const struct action *release = find_release_before_sign(incident) ?: latest.release;
+        if (is_last_before(incidents, release, incident))
+            find_release(incident, release);
     }
 }
+
+/* --- all incidents -------------------------------------------------------------------------------------- */
 
 static int by_start(const void *a, const void *b)
 {

@@ -198,7 +198,8 @@ char *incident_id(const struct workload_time *span);
 /* A rollback is a response even if it comes between two crashes, and so after the last. */
 static inline size_t incident_response_count(const struct incident *incident)
 {
-    return incident->action_count + (incident->next && incident->next->is_undo);
+    bool is_rolled_back_later = incident->next && incident->next->is_undo;
+    return is_rolled_back_later ? incident->action_count + 1 : incident->action_count;
 }
 
 static inline const struct action *incident_last_action(const struct incident *incident)

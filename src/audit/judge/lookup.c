@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Says whether a time or an event was part of an incident. Severities, the folding of routine rows and the
- * colors follow from this. */
+ * colors follow from this.
+ *
+ * Example: an incident lasts from 100 to 200. An outage from 100 to 150 is bad, because it begins with the
+ * incident's sign. A planned update from 160 to 170 lies within the incident, but is not bad. */
 #include "audit/judge/incidents.h"
 
 static int compare_edges(const void *a, const void *b)
@@ -44,11 +47,16 @@ static bool is_edge(const struct incidents *incidents, struct workload_time time
 /* A time that only touches an incident is not a part of it, but a moment is. */
 static int compare_with_span(const struct workload_time *time, const struct workload_time *span)
 {
-    bool may_touch = time->since_us == time->until_us || span->since_us == span->until_us;
     int order = workload_compare(time, span);
-    if (order == 0 && time->until_us + may_touch <= span->since_us)
+    if (order != 0)
+        return order;
+    bool is_one_a_moment = time->since_us == time->until_us || span->since_us == span->until_us;
+    bool touches = time->until_us == span->since_us || time->since_us == span->until_us;
+    if (is_one_a_moment && touches)
+        return 0;
+    if (time->until_us <= span->since_us)
         return -1;
-    return order ?: time->since_us >= span->until_us + may_touch;
+    return time->since_us >= span->until_us ? 1 : 0;
 }
 
 const struct workload_time *incidents_find(const struct incidents *incidents, struct workload_time time)

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Judges each return to an earlier revision. It is a rollback only if that revision is known to have
+ * worked.
+ *
+ * Example: v1 serves, and v2 crashes. The return to v1 is a rollback. If CI then deploys v2 again, that is
+ * also a return to an earlier revision, but it is a retry. */
 #include "audit/judge/rollbacks.h"
 
 #include "audit/judge/older/older.h"

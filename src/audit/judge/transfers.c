@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Finds the actions that belong to one transfer, and lets one of them stand for all.
+ *
+ * Example: `neosetctl adopt` leaves three operations: its own, the deletion of the StatefulSet, and the
+ * first scale of the NeoSet. The last two have the StatefulSet's UID. The command's action stands for
+ * them. The StatefulSet keeps one action too, its twin, so that its own incidents show the adoption. */
 #include "audit/judge/transfers.h"
 
 #include "audit/join/change.h"
@@ -28,18 +34,27 @@ void transfers_describe(struct incidents *incidents, const struct whole_operatio
     transfer->old_uid = arena_copy_text(&incidents->notes.arena, uid);
 }
 
+static bool is_arrival_for(const struct action *command, const struct action *action)
+{
+    if (!part_ref_equals(action->transfer.request, command->operation) || action->is_release)
+        return false;
+    return action->transfer.is_arrival || action->is_creation || action->keeps_pods ||
+           str_equal(action->kind, HISTORY_KIND_RESUME);
+}
+
+static bool is_deletion_by(const struct action *command, const struct action *deletion)
+{
+    enum way way_out = owner_is_statefulset(deletion->time.owner) ? WAY_TO_NEOSET : WAY_TO_STATEFULSET;
+    int64_t at_us = deletion->time.since_us;
+    bool is_during = at_us > command->time.since_us - SLACK_US && command->time.until_us &&
+                     at_us < command->time.until_us + SLACK_US;
+    return command->transfer.way == way_out && deletion->keeps_pods && is_during;
+}
+
 /* Versions up to 0.13 stored no UID, and neosetctl stores none for an adoption. */
 static bool was_done_by(const struct action *command, const struct action *action)
 {
-    if (!action->is_deletion)
-        return part_ref_equals(action->transfer.request, command->operation) && !action->is_release &&
-               (action->transfer.is_arrival || action->is_creation || action->keeps_pods ||
-                str_equal(action->kind, HISTORY_KIND_RESUME));
-    enum way way = command->transfer.way;
-    bool is_old_set = way != WAY_NONE && owner_is_statefulset(action->time.owner) == (way == WAY_TO_NEOSET);
-    int64_t at_us = action->time.since_us;
-    return is_old_set && action->keeps_pods && at_us > command->time.since_us - SLACK_US &&
-           command->time.until_us && at_us < command->time.until_us + SLACK_US;
+    return action->is_deletion ? is_deletion_by(command, action) : is_arrival_for(command, action);
 }
 
 static bool is_part(const struct action *first, const struct action *action)

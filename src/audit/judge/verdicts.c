@@ -1,4 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Gives each release its verdict, in the table of releases. failures.c finds the failures that the states
+ * of members show, this file those that only incidents show, and rollbacks.c says which releases were
+ * rolled back.
+ *
+ * Example: the first pod of v2 finds no node for ten minutes, and its user returns to v1. So v2 has the
+ * verdict incident-rolled-back, and the rollback has `served`. */
 #include "audit/judge/verdicts.h"
 
 #include "audit/judge/failures.h"
