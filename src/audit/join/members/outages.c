@@ -15,7 +15,7 @@
  *     db-2   400-405            none                               400-405, with the reason in its states
  *
  * Some times have no states: a reconstructed past, all of a journal up to 0.8, and what retention has
- * removed. There, a note is a row as it is. */
+ * removed. There, a note is a row as it is, and so it is if the states have missed its outage. */
 #include "audit/join/members/members.h"
 #include "audit/load/record.h"
 #include "journal/history.h"
@@ -204,9 +204,7 @@ static void add_rows(struct making *making, const struct workload *workload,
 /* For a note that no row has taken. */
 static bool is_row_by_itself(const struct members *members, const struct pod_outage *note)
 {
-    if (!note->has_members)
-        return true;
-    return getenv("KEEP") && !note->is_flapping && !states_show_outage(find_member(members, note), note);
+    return !note->has_members || !states_show_outage(find_member(members, note), note);
 }
 
 void members_make_outages(struct members *members, const struct audit_filter *range, struct notes *notes)
