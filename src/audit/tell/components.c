@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Words the outages of a GitLabCore's components, and makes their events.
+ *
+ * Example: "Deployment Webservice had 0 of 2 replicas Ready. Pod web-1 was not Ready", and later
+ * "Deployment Webservice recovered after at least 40s". */
 #include "audit/tell/components.h"
 
 #include "journal/components.h"

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The list of events, and helpers that fill one in.
+ *
+ * Example: events_tell() with the verb "was deleted" and the target db-1 appends "Pod db-1 was deleted". */
 #include "audit/tell/event.h"
 
 const char *event_type_text(enum event_type type)

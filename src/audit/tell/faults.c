@@ -1,9 +1,23 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Makes the event of a fault.
+ *
+ * Example: the trouble OOMKilled becomes the error "Pod db-1: OOMKilled, container db, exit code 137". */
 #include "audit/tell/faults.h"
 
 #include "audit/judge/trouble.h"
 #include "audit/tell/wording.h"
 #include "journal/history.h"
+
+/* For event.fact. NULL if the message is short already. */
+static char *short_fact(const struct noted_trouble *trouble)
+{
+    if (trouble->node)
+        return xasprintf("%s stopped responding", trouble->node);
+    if (trouble->message)
+        return xasprintf("Stalled, %.*s", phrase_fact_length(trouble->message), trouble->message);
+    return NULL;
+}
 
 /* Kubernetes' reasons for a disruption mean little to a reader, so each gets a clause that says who acted. */
 static void add_note(struct events *events, struct event event, const struct fault *fault)
@@ -26,11 +40,7 @@ static void add_note(struct events *events, struct event event, const struct fau
         buf_addf(&detail, "%scontainer %s", detail.length ? ", " : "", trouble->container);
     if (trouble->exit_code != NOT_KNOWN)
         buf_addf(&detail, "%sexit code %d", detail.length ? ", " : "", trouble->exit_code);
-    CLEANUP_FREE char *fact =
-        trouble->node ? xasprintf("%s stopped responding", trouble->node)
-        : trouble->message
-            ? xasprintf("Stalled, %.*s", phrase_fact_length(trouble->message), trouble->message)
-            : NULL;
+    CLEANUP_FREE char *fact = short_fact(trouble);
     event.type = trouble->message ? EVENT_STALLED : EVENT_TROUBLE;
     event.namespace = trouble->namespace;
     event.fact = fact;

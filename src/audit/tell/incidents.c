@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Words the signs and the actions of incidents.
+ *
+ * Example: a release reads "helm deployed db:1 → db:2" in prose. In a cell of the sheet, whose next column
+ * names the actor, it reads "deployed image 1 -> 2". */
 #include "audit/tell/incidents.h"
 
 #include "audit/tell/components.h"
@@ -7,6 +12,8 @@
 #include "cli/short.h"
 #include "journal/history.h"
 #include "neoset/model/cache/object.h"
+
+/* --- signs ---------------------------------------------------------------------------------------------- */
 
 /* The message of its event in the chronology. */
 static char *fault_text(const struct sign *sign)
@@ -60,6 +67,8 @@ char *sign_brief_text(const struct sign *sign, const struct members *members)
         text[phrase_fact_length(text)] = '\0';
     return text;
 }
+
+/* --- actions -------------------------------------------------------------------------------------------- */
 
 char *action_subject(const struct action *action)
 {

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The events that only the states of members show. */
+ * Makes the events that only the states of members show, by comparing each state with the one before it.
+ *
+ * Example: db-1 is Ready in one state, and terminating with the reason EvictionByEvictionAPI in the next.
+ * That gives "Pod db-1 was evicted from node-2". */
 #include "audit/judge/incidents.h"
 #include "audit/tell/sources.h"
 #include "audit/tell/wording.h"
@@ -19,6 +22,8 @@ static struct event event_of(const struct noted_state *state, enum event_type ty
                           .state = state};
 }
 
+/* --- deletions ------------------------------------------------------------------------------------------ */
+
 /* The StatefulSet controller and a user delete a pod in the same way. The first deletes only a pod that has
  * ended, or to update it, which its successor can rule out. */
 static const char *deleter_text(const struct workload *workload, const struct noted_state *state)
@@ -32,7 +37,8 @@ static const char *deleter_text(const struct workload *workload, const struct no
     const struct noted_state *own = states_at(&workload->own, state->since_us), *next = state;
     while (next && (!next->uid || str_equal(next->uid, state->previous->uid)))
         next = state_next(next);
-    if ((own && own->is_on_delete) || (next && str_equal(next->revision, state->previous->revision)))
+    bool returns_unchanged = next && str_equal(next->revision, state->previous->revision);
+    if ((own && own->is_on_delete) || returns_unchanged)
         return " outside a rolling update";
     return next ? ", and recreated with a changed template" : "";
 }
@@ -59,14 +65,16 @@ static void add_deletion(struct events *events, const struct members *members,
 {
     const struct noted_state *old = state->previous;
     bool is_same = str_equal(old->uid, state->uid);
-    if (state_is_deleted(old) || (is_same && !state->is_terminating) ||
+    bool is_deleted_now = !state_is_deleted(old) && (!is_same || state->is_terminating);
+    if (!is_deleted_now ||
         workload_find_absence(workload, state->pod, state->since_us, state->since_us + SLACK_US))
         return;
-    const char *reason = (is_same ? state : old)->reason ?: "",
-               *node = text_or((is_same ? state : old)->node, "no node");
+    const struct noted_state *last = is_same ? state : old; /* of the deleted pod */
+    const char *reason = last->reason ?: "", *node = text_or(last->node, "no node");
     struct event event = event_of(state, EVENT_POD_TERMINATING, EVENT_WARNING);
     if (str_equal(reason, MEMBERS_EVICTED)) {
-        event.severity = old->volume_count > 0 && old->volumes->is_terminating ? EVENT_INFO : EVENT_WARNING;
+        bool is_replacement = old->volume_count > 0 && old->volumes->is_terminating;
+        event.severity = is_replacement ? EVENT_INFO : EVENT_WARNING;
         const char *by = members_find_evictor(members, old->uid, state->since_us);
         events_tell(events, event, NULL, "was evicted from %s%s%s", node, by ? " by " : "", by ?: "");
     } else if (str_equal(reason, MEMBERS_PREEMPTED)) {
@@ -110,6 +118,8 @@ static void add_removal(struct events *events, const struct noted_state *state)
                     phrase_duration(event.duration_us, event.bound).text);
     }
 }
+
+/* --- containers and volumes ----------------------------------------------------------------------------- */
 
 /* What the state says about its pod at that moment. */
 static struct event warning_of(const struct noted_state *state)
@@ -166,7 +176,8 @@ static void add_waiting_containers(struct events *events, const struct noted_sta
     int waiting = 0, waited = 0;
     EACH (container, state->containers, state->container_count) {
         bool has_waited = cannot_start(state_find_container(old, container->name));
-        waited += has_waited;
+        if (has_waited)
+            waited++;
         if (cannot_start(container))
             buf_addf(&names, "%s%s", waiting++ ? " or " : "", container->name);
         else if (has_waited && !container->waiting)
@@ -186,10 +197,11 @@ static void add_volumes(struct events *events, const struct noted_state *state)
     EACH (old, state->previous->volumes, state->previous->volume_count) {
         const struct member_volume *now = state_find_volume(state, old->claim);
         event.name = old->claim;
-        /* A PVC also leaves the notes with its claim template. */
-        if (!old->is_terminating && now && (now->is_terminating || !str_equal(old->uid, now->uid)))
+        if (old->is_terminating)
+            continue;
+        if (now && (now->is_terminating || !str_equal(old->uid, now->uid)))
             events_tell(events, event, NULL, "was deleted");
-        else if (!old->is_terminating && !now && !state->uid)
+        else if (!now && !state->uid) /* with a pod, it can just have lost its claim template */
             events_tell(events, event, NULL, "was gone");
     }
     EACH (volume, state->volumes, state->volume_count) {
@@ -207,36 +219,60 @@ static void add_volumes(struct events *events, const struct noted_state *state)
     }
 }
 
+/* --- members and workloads ------------------------------------------------------------------------------ */
+
+static void add_placement(struct events *events, const struct noted_state *state)
+{
+    const struct noted_state *old = state->previous;
+    bool was_placed = old && old->node && str_equal(old->uid, state->uid);
+    if (!state->node || was_placed || state_has_older_pod(state))
+        return;
+    struct event event = event_of(state, EVENT_POD_SCHEDULED, EVENT_INFO);
+    event.at_us = state_placed_us(state);
+    event.image = state_image(state);
+    events_tell(events, event, NULL, "was placed on %s with", state->node);
+}
+
+/* If Kubernetes has an Event for the eviction, that says it. */
+static void add_eviction(struct events *events, const struct members *members,
+                         const struct noted_state *state)
+{
+    bool is_told = state->previous && str_equal(state->previous->causes, state->causes);
+    if (state->causes && !is_told && !members_find_warning(members, state->uid, "Evicted"))
+        events_tell(events, warning_of(state), NULL, "was evicted by the kubelet: %s", state->causes);
+}
+
+/* Whether the member serves for the first time since it was added. Any other start ends an outage, which has
+ * its own event. served is its last state before this one in which it served, or NULL. */
+static bool begins_service(const struct workload *workload, const struct noted_state *first,
+                           const struct noted_state *served, const struct noted_state *state)
+{
+    if (!state->is_ready || served == state->previous || state_has_older_pod(state))
+        return false;
+    if (served)
+        return workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL;
+    return !first->is_found && !first->is_repeated;
+}
+
 static void add_member(struct events *events, const struct members *members, const struct workload *workload,
                        const struct noted_state *first)
 {
     const struct noted_state *served = NULL;
-    bool is_older = first->is_found || first->is_repeated;
     for (const struct noted_state *state = first; state; state = state_next(state)) {
-        const struct noted_state *old = state->previous;
-        if (old && !state->is_released) {
+        if (state->previous && !state->is_released) {
             add_deletion(events, members, workload, state);
             add_removal(events, state);
             add_volumes(events, state);
         }
-        bool is_new = !state_has_older_pod(state);
-        struct event placed = event_of(state, EVENT_POD_SCHEDULED, EVENT_INFO);
-        placed.at_us = state_placed_us(state);
-        placed.image = state_image(state);
-        if (is_new && state->node && !(old && old->node && str_equal(old->uid, state->uid)))
-            events_tell(events, placed, NULL, "was placed on %s with", state->node);
+        add_placement(events, state);
         EACH (container, state->containers, state->container_count)
             add_container(events, state, container);
         add_waiting_containers(events, state);
-        if (state->causes && !(old && str_equal(old->causes, state->causes)) &&
-            !members_find_warning(members, state->uid, "Evicted"))
-            events_tell(events, warning_of(state), NULL, "was evicted by the kubelet: %s", state->causes);
-        /* Any other start ends an outage. */
-        if (is_new && state->is_ready && served != old &&
-            (served ? workload_find_absence(workload, state->pod, served->until_us, state->since_us) != NULL
-                    : !is_older))
+        add_eviction(events, members, state);
+        if (begins_service(workload, first, served, state))
             events_tell(events, event_of(state, EVENT_POD_READY, EVENT_INFO), NULL, "became Ready");
-        served = state->is_ready ? state : served;
+        if (state->is_ready)
+            served = state;
     }
 }
 

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Words the parts of a down and their phases: how a part began, what its pod waited for, and how it ended.
+ *
+ * Example: a part begins with "recreated by the rollout". Its phase "being set up" has the evidence "could
+ * not pull db:2". It ends with "Ready: a new pod, with db:2". */
 #include "audit/tell/phases.h"
 
 #include "audit/tell/sources.h"
@@ -76,7 +81,9 @@ static void add_warning(cJSON *facts, const struct member_warning *warning, int6
 
 static void add_warnings(cJSON *facts, const struct members *members, const struct phase *phase, size_t kind)
 {
-    for (const char *const *reason = kinds[kind].reasons; phase->first->uid && *reason; reason++)
+    if (!phase->first->uid)
+        return;
+    for (const char *const *reason = kinds[kind].reasons; *reason; reason++)
         for (const struct member_warning *warning = members_find_warning(members, phase->first->uid, *reason);
              warning; warning = members_next_warning(members, warning))
             add_warning(facts, warning, phase->since_us, phase->until_us);
@@ -364,6 +371,34 @@ static bool has_other_volume(const struct noted_state *old, const struct noted_s
     return false;
 }
 
+static void add_new_template(struct buf *text, const struct noted_state *old, const struct noted_state *now)
+{
+    const struct member_container *updated = find_new_image(old, now);
+    bool has_new_main_image = !str_equal(state_image(old), state_image(now));
+    CLEANUP_FREE char *image =
+        phrase_image(updated && !has_new_main_image ? updated->image : state_image(now));
+    if (has_new_main_image)
+        buf_addf(text, ", with %s", image);
+    else if (updated)
+        buf_addf(text, ", with %s in container %s", image, updated->name);
+    else if (!str_equal(old->revision, now->revision))
+        buf_add_text(text, ", with a changed template");
+}
+
+/* Another node or another volume than when the member last served. */
+static void add_new_place(struct buf *text, const struct noted_state *served, const struct noted_state *now,
+                          int64_t up_us)
+{
+    if (served->node && now->node && !str_equal(served->node, now->node))
+        buf_addf(text, ", moved to %s", now->node);
+    /* The watch of the PVCs can be behind that of the pods. */
+    const struct noted_state *later = now;
+    while (!later->is_open && later[1].is_ready && later->until_us < up_us + LONG_PHASE_US)
+        later++;
+    if (has_other_volume(served, later))
+        buf_add_text(text, ", on another volume");
+}
+
 char *down_part_end_text(const struct down_part *part)
 {
     const struct member_down *down = part->down;
@@ -383,26 +418,9 @@ char *down_part_end_text(const struct down_part *part)
     struct buf text = BUF_INIT(SIZE_MAX);
     bool is_same = str_equal(old->uid, now->uid);
     buf_add_text(&text, is_same ? "Ready: the same pod" : "Ready: a new pod");
-    const struct member_container *updated = find_new_image(old, now);
-    bool has_new_main_image = !str_equal(state_image(old), state_image(now));
-    CLEANUP_FREE char *image =
-        phrase_image(updated && !has_new_main_image ? updated->image : state_image(now));
-    if (has_new_main_image)
-        buf_addf(&text, ", with %s", image);
-    else if (updated)
-        buf_addf(&text, ", with %s in container %s", image, updated->name);
-    else if (!str_equal(old->revision, now->revision))
-        buf_add_text(&text, ", with a changed template");
+    add_new_template(&text, old, now);
     if (is_same && now->ip_changes > old->ip_changes)
         buf_add_text(&text, ", with another IP");
-    const struct noted_state *served = down->left ?: old;
-    if (served->node && now->node && !str_equal(served->node, now->node))
-        buf_addf(&text, ", moved to %s", now->node);
-    /* The watch of the PVCs can be behind that of the pods. */
-    const struct noted_state *later = now;
-    while (!later->is_open && later[1].is_ready && later->until_us < down->until_us + LONG_PHASE_US)
-        later++;
-    if (has_other_volume(served, later))
-        buf_add_text(&text, ", on another volume");
+    add_new_place(&text, down->left ?: old, now, down->until_us);
     return buf_take(&text);
 }

@@ -1,4 +1,8 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Says how an action ended, for the column `result` of the sheet.
+ *
+ * Example: a rollout reads "rolled back, after OOMKilled", and a resize "completed: 3 of 3 PVCs have 2Gi". */
 #include "audit/tell/results.h"
 
 #include "journal/history.h"

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Which writes are events, and which are bookkeeping. */
+ * Makes the events of steps. The table `rules` says which applied writes are events, and which are
+ * bookkeeping. A write that did not simply succeed gets a warning.
+ *
+ * Example: the step `delete` of Pod db-2, with the fingerprint "scale", reads "Pod db-2 was removed by the
+ * scale-down". The same step with the fingerprint "hook/" only removes a hook's pod, and has no event. */
 #include "audit/load/facts.h"
 #include "audit/tell/sources.h"
 #include "audit/tell/wording.h"
@@ -94,6 +98,8 @@ bool events_cover_step(enum step_kind kind)
     return find_rule(&(struct journal_entry){.action = step_kind_info(kind)->text}) != NULL;
 }
 
+/* --- writes that took effect ---------------------------------------------------------------------------- */
+
 static void add_expansion(struct events *events, const struct whole_operation *operation,
                           const struct activity *step)
 {
@@ -173,6 +179,8 @@ static void add_effect(struct events *events, const struct whole_operation *oper
         add_expansion(events, operation, step);
 }
 
+/* --- writes that did not simply succeed ----------------------------------------------------------------- */
+
 /* Whether a delete got no response, but its object was gone afterwards. The outcome says so, except
  * in journals up to 0.7. There, an orphan delete counts if the StatefulSet was then created again without
  * another delete. */
@@ -180,11 +188,12 @@ static bool is_gone_as_intended(const struct activity *step, const struct activi
 {
     const struct outcome_facts facts = facts_of_outcome(&step->step->outcome);
     bool is_unconfirmed = facts.is_unconfirmed && str_equal(step->begin->action, "orphan-delete");
-    for (const struct activity *later = step + 1; is_unconfirmed && later < end; later++)
+    for (const struct activity *later = step + 1; is_unconfirmed && later < end; later++) {
         if (str_equal(later->begin->action, "orphan-delete"))
             break;
-        else if (activity_is_applied(later) && str_equal(later->begin->action, "create-statefulset"))
+        if (activity_is_applied(later) && str_equal(later->begin->action, "create-statefulset"))
             return true;
+    }
     return facts.is_gone;
 }
 

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What Kubernetes said about a pod in its Events. */
+ * Makes the events for what Kubernetes said about a pod in its Events, and finds in the pod's states when
+ * that ended.
+ *
+ * Example: three FailedMount Events read "Pod db-1 could not mount a volume. Kubernetes reported
+ * FailedMount at least 3 times". The first later state in which a container runs gives "Pod db-1 had its
+ * volumes mounted". */
 #include "audit/tell/sources.h"
 
 static bool is_of_volume(const struct member_warning *warning)
@@ -71,9 +76,10 @@ static const struct noted_state *find_end(const struct members *members, const s
 {
     const struct noted_state *state = states_at(
         members_find_member(members, warning->namespace, warning->owner, warning->pod), warning->last_us);
+    bool stops_pod = str_equal(warning->reason, "Killing") || str_equal(warning->by, "kubelet");
     /* The kubelet also reports that it cannot refresh a volume of a running pod. */
-    if (!str_equal(warning->reason, "Killing") && !str_equal(warning->by, "kubelet") &&
-        (!is_of_volume(warning) || (state && state->is_ready)))
+    bool delays_start = is_of_volume(warning) && !(state && state->is_ready);
+    if (!stops_pod && !delays_start)
         return NULL;
     for (; state && str_equal(state->uid, warning->uid); state = state_next(state))
         if (shows_end(state, warning))
@@ -103,9 +109,9 @@ void events_add_warning(struct events *events, const struct members *members,
                   warning->container ? " for container " : "", warning->container ?: "",
                   warning->count == 1 ? "once" : phrase_count((size_t)warning->count, "time").text);
     events_tell(events, event, details, "%s", verb);
-    if (!end || !is_of_volume(warning) ||
-        (str_equal(warning->reason, "FailedAttachVolume") &&
-         members_find_warning(members, warning->uid, "SuccessfulAttachVolume")))
+    bool has_own_end = str_equal(warning->reason, "FailedAttachVolume") &&
+                       members_find_warning(members, warning->uid, "SuccessfulAttachVolume");
+    if (!end || !is_of_volume(warning) || has_own_end)
         return;
     event.at_us = event.until_us = end->since_us;
     events_tell(events, event, NULL, "had its volumes mounted");
