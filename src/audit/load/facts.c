@@ -1,6 +1,13 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the facts of a step or an operation from its detail. Journals up to 0.11 have them only in the
+ * words of the reason, and sentences.c reads those.
+ *
+ * Example: both the detail {"exit_code":3} and the older reason "it exited with code 3" give the exit code
+ * 3. */
 #include "audit/load/facts.h"
 
+#include "audit/load/glance.h"
 #include "audit/load/sentences.h"
 #include "audit/load/values.h"
 #include "journal/history.h"
@@ -10,8 +17,7 @@ enum { HTTP_CONFLICT = 409 };
 cJSON *facts_of_hooks(const struct journal_entry *entry)
 {
     /* Most steps have nothing to do with a hook, and a long rollout has thousands. */
-    bool may_have_hooks = entry->detail && strstr(entry->detail, "\"" HISTORY_HOOKS "\":");
-    CLEANUP_JSON cJSON *detail = may_have_hooks ? record_detail(entry) : NULL;
+    CLEANUP_JSON cJSON *detail = glance_has(entry->detail, HISTORY_HOOKS) ? record_detail(entry) : NULL;
     const cJSON *stored = json_get(detail, HISTORY_HOOKS);
     cJSON *hooks = cJSON_IsArray(stored) ? json_copy(stored) : sentence_hooks(entry->reason);
     JSON_EACH_MUTABLE (hook, hooks)
@@ -28,16 +34,17 @@ bool facts_hook_is_for_eviction(const cJSON *hook)
 
 cJSON *facts_of_eviction(const struct journal_entry *intent)
 {
-    bool may_have_it = intent->detail && strstr(intent->detail, "\"" HISTORY_EVICTION "\":");
-    CLEANUP_JSON cJSON *detail = may_have_it ? record_detail(intent) : NULL;
+    CLEANUP_JSON cJSON *detail = glance_has(intent->detail, HISTORY_EVICTION) ? record_detail(intent) : NULL;
     const cJSON *eviction = json_get(detail, HISTORY_EVICTION);
     return json_str(eviction, HISTORY_POD) ? json_copy(eviction) : NULL;
 }
 
-/* The step's fingerprint is the hook's annotation RELEASE_HOOK_RUN_ANNOTATION, whose form never changes. */
+/* The step's fingerprint is the hook's annotation RELEASE_HOOK_RUN_ANNOTATION, whose form never changes:
+ * "uid=U,generation=4,version=V,attempt=2,hook=0". */
 int facts_chart_attempt(const struct journal_entry *intent)
 {
-    const char *found = intent->detail ? strstr(intent->detail, "attempt=") : NULL;
+    CLEANUP_JSON cJSON *detail = record_detail(intent);
+    const char *found = strstr(json_str(detail, "fingerprint") ?: "", "attempt=");
     return found ? (int)strtol(found + strlen("attempt="), NULL, 10) : NOT_KNOWN;
 }
 

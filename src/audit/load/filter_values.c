@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Checks the words of --kind and --outcome, and lists them for completion.
+ *
+ * Example: `--kind rolout` fails with the list of all kinds, so that a typo does not look like an empty
+ * history. */
 #include "audit/load/filter_values.h"
 
 #include "control/step.h"
@@ -50,7 +55,9 @@ int record_entry_kinds(const char *text, unsigned *ret, struct error **err)
         if (kind < 0)
             return refuse(word, "unknown entry kind", list_entry_kinds(false, &(struct word_room){0}), err);
         *ret |= JOURNAL_KIND_BIT(kind);
-        text += length + (text[length] == ',');
+        text += length;
+        if (*text == ',')
+            text++;
     }
     return 0;
 }

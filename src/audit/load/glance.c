@@ -44,6 +44,11 @@ static const char *find_value(const char *detail, const char *key)
     return NULL;
 }
 
+bool glance_has(const char *detail, const char *key)
+{
+    return find_value(detail, key) != NULL;
+}
+
 bool glance_is_true(const char *detail, const char *key)
 {
     const char *value = find_value(detail, key);

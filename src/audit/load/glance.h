@@ -7,6 +7,7 @@
 #include <stddef.h>
 
 /* These take a detail as the journal writes it, without spaces between its tokens. It may be NULL. */
+bool glance_has(const char *detail, const char *key);
 bool glance_is_true(const char *detail, const char *key);
 /* The start of the string's text within the detail, with any escapes as they are; NULL if the member is no
  * string. */

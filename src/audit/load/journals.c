@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Several files as one history: opening, the same journal twice, forks, ids that tell the journals apart. */
+ * Opens several files as one history, and finds out what each is: who wrote it, what it records, and of
+ * which cluster.
+ *
+ * Example: a user names the journals of two controllers, and a backup of the first. The backup has the
+ * first one's id and fewer entries, so it is left out. The other two get the prefixes ab12 and cd34, as in
+ * the operation id ab12:40. */
 #include "audit/load/journals.h"
 
 #include "audit/load/record.h"
@@ -82,7 +87,10 @@ static int check_fork(const struct audit_journal *a, const struct audit_journal 
         r = agree_at(a, b, middle, &agrees, err);
         if (r < 0)
             return r;
-        *(agrees ? &same : &differs) = middle;
+        if (agrees)
+            same = middle;
+        else
+            differs = middle;
     }
     return error_set(
         err, ERROR_FORKED,
@@ -148,6 +156,8 @@ static void set_prefixes(struct audit *audit)
         snprintf(journal->prefix, sizeof journal->prefix, "%.*s", (int)digits, journal->meta->journal_id);
 }
 
+/* --- what a journal records ----------------------------------------------------------------------------- */
+
 /* neosetctl calls itself USER@HOST. The name of a pod or a host has no @. */
 static bool take_writer(void *context, const struct journal_run_record *run)
 {
@@ -211,6 +221,7 @@ bool audit_term_records(const struct audit_journal *journal, int64_t seq)
     return detail != NULL;
 }
 
+/* Oldest first. A journal has one namespace only if all its terms recorded just that one. */
 static bool take_term(void *context, const struct journal_entry *epoch)
 {
     struct audit_journal *journal = context;
@@ -241,6 +252,8 @@ bool audit_records_statefulsets(const struct audit *audit)
 {
     return ANY(journal, audit->journals, audit->count, journal->records_statefulsets);
 }
+
+/* --- opening and closing -------------------------------------------------------------------------------- */
 
 static int open_journal(const char *path, struct audit_journal *ret, struct error **err)
 {
@@ -420,6 +433,18 @@ static bool note_unplanned(void *context, const struct journal_entry *entry)
     return false;
 }
 
+/* An id is that of an operation, or of the note with which something outside any operation began. */
+static int has_id(const struct audit_journal *journal, int64_t id, bool *ret, struct error **err)
+{
+    const struct journal_operation_filter operation = {.id = id};
+    int r = journal_read_operations(journal->reader, &operation, record_take_operation_found, ret, err);
+    if (r < 0 || *ret)
+        return r;
+    const struct journal_entry_filter note = {
+        .after_seq = id - 1, .through_seq = id, .kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE)};
+    return journal_read_entries(journal->reader, &note, note_unplanned, ret, err);
+}
+
 static int parse_seq(const char *text, const char *whole, int64_t *ret, struct error **err)
 {
     char *end = NULL;
@@ -445,18 +470,10 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
         return r;
     struct audit_journal *found = NULL;
     EACH_MUTABLE (journal, audit->journals, audit->count) {
-        if (has_prefix ? prefix == 0 || strncmp(journal->meta->journal_id, rest, prefix) != 0
-                       : journal->is_implicit)
-            continue;
+        bool has_this_prefix = prefix > 0 && strncmp(journal->meta->journal_id, rest, prefix) == 0;
+        bool is_meant = has_prefix ? has_this_prefix : !journal->is_implicit;
         bool is_there = false;
-        struct journal_operation_filter one = {.id = id};
-        r = journal_read_operations(journal->reader, &one, record_take_operation_found, &is_there, err);
-        if (r == 0 && !is_there)
-            r = journal_read_entries(journal->reader,
-                                     &(struct journal_entry_filter){.after_seq = id - 1,
-                                                                    .through_seq = id,
-                                                                    .kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE)},
-                                     note_unplanned, &is_there, err);
+        r = is_meant ? has_id(journal, id, &is_there, err) : 0;
         if (r < 0)
             return r;
         if (is_there && found)

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Decides whether an entry belongs to the objects and the namespace of a filter.
+ *
+ * Most entries name no object. For example, the outcome of a step only has the numbers of its step and its
+ * operation. It belongs to Pod db-1 if that step targets db-1, and to NeoSet db if that operation is db's.
+ * Those two entries are read once, and remembered. */
 #include "audit/load/match.h"
 
 #include <uthash.h>
@@ -59,20 +65,19 @@ static int look_up(struct belonging *belonging, int64_t seq, const struct known 
 int belonging_check(struct belonging *belonging, const struct journal_entry *entry, struct error **err)
 {
     const struct audit_filter *filter = belonging->filter;
-    if ((!audit_filter_has_objects(filter) && !filter->namespace) ||
-        (entry->object && is_object(filter, entry)))
+    bool selects_all = !audit_filter_has_objects(filter) && !filter->namespace;
+    if (selects_all || (entry->object && is_object(filter, entry)))
         return 1;
-    const int64_t names[] = {entry->operation, entry->step};
-    bool in_namespace =
-        entry->operation == 0 && entry->namespace && is_in_namespace(filter, entry->namespace);
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        const struct known *known = NULL;
-        int r = names[i] ? look_up(belonging, names[i], &known, err) : 0;
-        if (r < 0)
-            return r;
-        if (known && known->is_object)
-            return 1;
-        in_namespace = in_namespace || (i == 0 && known && known->is_in_namespace);
-    }
-    return !audit_filter_has_objects(filter) && in_namespace;
+    static const struct known none = {0};
+    const struct known *operation = &none, *step = &none;
+    int r = entry->operation ? look_up(belonging, entry->operation, &operation, err) : 0;
+    if (r == 0 && !operation->is_object && entry->step)
+        r = look_up(belonging, entry->step, &step, err);
+    if (r < 0)
+        return r;
+    if (audit_filter_has_objects(filter))
+        return operation->is_object || step->is_object;
+    if (entry->operation)
+        return operation->is_in_namespace;
+    return entry->namespace && is_in_namespace(filter, entry->namespace);
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Parses the notes about members, one at a time. */
+ * Parses the notes about members, one at a time: states, Events, deletions and kept logs.
+ * journal/members.h defines their fields.
+ *
+ * Example: a note about Pod db-0 whose detail has a UID and "ready" becomes a state in which db-0 serves.
+ * Its end is set later, by join/members/states.c. */
 #include "audit/load/member_notes.h"
 
 #include "audit/load/record.h"
@@ -64,6 +68,14 @@ static int64_t first_us_of(const cJSON *cause)
     return json_int64_or(cause, MEMBER_FIRST_US, 0);
 }
 
+static void add_cause(struct buf *text, const char *separator, const cJSON *cause, int nodes)
+{
+    buf_add_text(text, separator);
+    if (nodes > 0)
+        buf_addf(text, "%d ", nodes);
+    buf_add_text(text, json_str(cause, MEMBER_PHRASE) ?: "");
+}
+
 /* "2 Insufficient cpu, 1 node(s) had untolerated taint; later: ...", or NULL. A report gives it the time of
  * the first message. */
 static const char *keep_causes(struct member_notes *members, const cJSON *object)
@@ -75,21 +87,23 @@ static const char *keep_causes(struct member_notes *members, const cJSON *object
         changed_us = MAX(changed_us, first_us_of(cause));
     }
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
-    const char *later = "; later: ";
-    for (int is_later = 0; is_later <= 1; is_later++) {
-        const char *separator = is_later ? later : "";
-        JSON_EACH (cause, causes) {
-            if ((first_us_of(cause) > first_us) != is_later)
-                continue;
-            /* Its count is that of its last message. */
-            bool has_lasted =
-                !is_later && changed_us > first_us && json_int64_or(cause, MEMBER_LAST_US, 0) >= changed_us;
-            int nodes = has_lasted ? 0 : count_of(cause, MEMBER_NODES);
-            buf_addf(&text, "%s%.0d%s%s", separator, nodes, nodes ? " " : "",
-                     json_str(cause, MEMBER_PHRASE) ?: "");
-            separator = ", ";
-            later = has_lasted ? "; later also: " : later;
-        }
+    const char *separator = "";
+    bool has_any_lasted = false;
+    JSON_EACH (cause, causes) {
+        if (first_us_of(cause) > first_us)
+            continue;
+        /* A count is that of the last message, so it says nothing about the first one then. */
+        bool has_lasted = changed_us > first_us && json_int64_or(cause, MEMBER_LAST_US, 0) >= changed_us;
+        add_cause(&text, separator, cause, has_lasted ? 0 : count_of(cause, MEMBER_NODES));
+        has_any_lasted |= has_lasted;
+        separator = ", ";
+    }
+    separator = has_any_lasted ? "; later also: " : "; later: ";
+    JSON_EACH (cause, causes) {
+        if (first_us_of(cause) == first_us)
+            continue;
+        add_cause(&text, separator, cause, count_of(cause, MEMBER_NODES));
+        separator = ", ";
     }
     return text.length ? arena_copy_text(&members->arena, buf_text(&text)) : NULL;
 }

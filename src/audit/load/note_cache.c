@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Keeps the notes of starts and ends by the hour in which they were written. Notes have no index, so each
+ * search for a missing end would otherwise scan the journals again.
+ *
+ * Example: an outage of db-0 at 12:50 lacks its end. The search reads the hours 12 and 13 of all journals.
+ * The search for db-1, a minute later, finds both hours here. */
 #include "audit/load/note_cache.h"
 
 #include "audit/times.h"

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The objects that --for names. */
+ * Parses and checks the objects that --for names, and tells whether a filter covers an object.
+ *
+ * Example: `--for sts/db` becomes the kind StatefulSet and the name db. If db was adopted, it stands for
+ * the NeoSet db too. */
 #include "audit/load/objects.h"
 
 #include "audit/load/record.h"

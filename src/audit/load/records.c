@@ -1,4 +1,13 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the entries, operations, steps or waits that a filter selects, from all journals in the order of
+ * time.
+ *
+ * There are two ways through a journal. Without an object, it is read straight, by sequence number. With
+ * an object, its operations are found first, and each is read by its index. For example, `export steps
+ * --for pod/db-1` finds the three rollouts that touched db-1, and passes only their steps for that pod.
+ *
+ * Several journals, or several objects, are each read a page at a time, and merged. */
 #include "audit/load/records.h"
 
 #include "audit/load/filter_values.h"
@@ -77,11 +86,14 @@ static bool fits_text(const char *wanted, const char *text)
 static bool fits_operation(const struct audit_filter *filter,
                            const struct journal_operation_record *operation)
 {
+    /* Only its summary shows whether an open operation is failing. */
     bool may_be_failing = !operation->outcome && str_equal(filter->outcome, "failed");
-    return (may_be_failing || record_has_outcome(operation, filter->outcome)) &&
-           fits_text(filter->kind, operation->kind) && fits_text(filter->namespace, operation->namespace) &&
-           (filter->overlaps ? record_overlaps(filter, operation->begun_us, 0)
-                             : is_in_time(filter, operation->begun_us));
+    if (!may_be_failing && !record_has_outcome(operation, filter->outcome))
+        return false;
+    if (!fits_text(filter->kind, operation->kind) || !fits_text(filter->namespace, operation->namespace))
+        return false;
+    return filter->overlaps ? record_overlaps(filter, operation->begun_us, 0)
+                            : is_in_time(filter, operation->begun_us);
 }
 
 static bool fits_step(const struct audit_filter *filter, const struct journal_step_record *step)
@@ -120,7 +132,9 @@ static bool pass_entry(void *context, const struct journal_entry *entry)
     flow->last_seq = entry->seq;
     int belongs = belonging_check(&flow->belonging, entry, flow->err);
     flow->result = MIN(belongs, 0);
-    return belongs > 0 ? pass(flow, record_of(flow, entry->seq, entry->at_us, entry)) : belongs == 0;
+    if (belongs < 0)
+        return false;
+    return belongs == 0 || pass(flow, record_of(flow, entry->seq, entry->at_us, entry));
 }
 
 static bool pass_operation(void *flow, const struct journal_operation_record *operation)
@@ -383,8 +397,9 @@ static int read_operations_of_object(struct flow *flow, const struct id_list *op
         bool backwards = flow->query->newest_first;
         size_t at = backwards ? operations->count - 1 - i : i;
         r = gather_one(&gather, operations->ids[at], err);
-        bool is_last = i + 1 == operations->count;
-        release_below(flow, &gather.list, backwards || is_last ? INT64_MAX : operations->ids[at + 1]);
+        /* Backwards, the rows are the operations themselves, so none has to wait. */
+        bool awaits_next = !backwards && i + 1 < operations->count;
+        release_below(flow, &gather.list, awaits_next ? operations->ids[at + 1] : INT64_MAX);
     }
     forget(&gather.list);
     free(gather.steps.ids);
@@ -448,18 +463,22 @@ static int fill(struct source *source, struct error **err)
     return r;
 }
 
+static bool comes_before(int64_t a, int64_t b, bool newest_first)
+{
+    return newest_first ? a > b : a < b;
+}
+
 /* The source whose row comes next: by seq among a journal's `width` sources, and by time among journals. NULL
  * at the end. */
 static struct source *choose(struct source *sources, size_t journals, size_t width, bool newest_first)
 {
-    int direction = newest_first ? -1 : 1;
     struct source *best = NULL;
     for (size_t i = 0; i < journals; i++) {
         struct source *first = NULL;
-        for (struct source *source = sources + i * width; source < sources + (i + 1) * width; source++)
-            if (source->next && (!first || direction * COMPARE(source->next->seq, first->next->seq) < 0))
+        EACH_MUTABLE (source, &sources[i * width], width)
+            if (source->next && (!first || comes_before(source->next->seq, first->next->seq, newest_first)))
                 first = source;
-        if (first && (!best || direction * COMPARE(first->next->at_us, best->next->at_us) < 0))
+        if (first && (!best || comes_before(first->next->at_us, best->next->at_us, newest_first)))
             best = first;
     }
     return best;
@@ -468,8 +487,9 @@ static struct source *choose(struct source *sources, size_t journals, size_t wid
 static int read_merged(struct audit *audit, const struct query *query, record_each *each, void *context,
                        struct error **err)
 {
-    size_t width = query->walks_object ? MAX(query->filter->object_count, 1) : 1,
-           count = audit->count * width;
+    /* Each journal has one source for each object. */
+    size_t width = query->walks_object ? MAX(query->filter->object_count, 1) : 1;
+    size_t count = audit->count * width;
     CLEANUP_FREE struct source *sources = xcalloc(count + 1, sizeof *sources);
     int r = 0;
     for (size_t i = 0; i < count; i++) {

@@ -1,4 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Finds the run of neosetctl that made an edit, so that a report can name its user. The controller only
+ * sees the field manager.
+ *
+ * Example: alice runs `neosetctl undo`, and her journal says that it created generation 7. The
+ * controller's rollout has the same UID and generation as its identity, so its actor is alice. Without a
+ * generation, the times must agree. */
 #include "audit/load/requests.h"
 
 #include "audit/load/record.h"
@@ -21,8 +28,12 @@ struct search {
 static bool made_edit(const struct search *search, const cJSON *detail)
 {
     const char *edit = json_str(detail, HISTORY_CREATES);
-    if (edit)
-        return str_starts_with(search->identity, edit) && strchr("/", search->identity[strlen(edit)]);
+    if (edit) { /* both are UID/GENERATION, and the identity can go on with /PATH */
+        if (!str_starts_with(search->identity, edit))
+            return false;
+        char next = search->identity[strlen(edit)];
+        return next == '\0' || next == '/';
+    }
     /* changed_us is rounded down to a second. */
     return search->is_by_neosetctl &&
            search->candidate->begun_us < search->changed_us + US_PER_S + SKEW_WITHOUT_GENERATION_US &&

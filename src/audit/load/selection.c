@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the notes that a filter selects from all journals, and hands each to its parser.
+ *
+ * Example: for NeoSet db from 12:00 to 13:00, it reads the notes about db and its pods from a week before
+ * until a week after that hour. */
 #include "audit/load/selection.h"
 
 #include "audit/load/batches.h"

@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads facts from the words of journals up to 0.11, which stored no fields for them. Those sentences are
+ * released and cannot change. The comment of each function has the forms that it reads. */
 #include "audit/load/sentences.h"
 
 #include "audit/load/values.h"

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Words for single values, which every stage may use.
+ *
+ * Examples: "at least 1m30s" for a duration with its bound, "2 pods" for a count, and "spec.replicas: 2 →
+ * 3" for a changed field. */
 #include "audit/load/values.h"
 
 #include "journal/history.h"

@@ -3,6 +3,7 @@
  * The facts of an entry come from its detail, whatever its reason says. Only older journals are read by their
  * words. */
 #include "audit/load/facts.h"
+#include "audit/load/glance.h"
 #include "audit/tell/wording.h"
 #include "journal/history.h"
 
@@ -84,10 +85,30 @@ static void a_reworded_end_keeps_its_loss_and_its_exit_code(void **state)
     assert_true(facts_of_end(&end).has_lost);
 }
 
+static void a_glance_sees_only_the_outer_members(void **state)
+{
+    (void)state;
+    const char *detail = "{\"exit\":{\"ready\":true},\"message\":\"say "
+                         "\\\"hooks\\\":{\",\"list\":[\"owner\"],\"owner\":\"NeoSet/db\",\"found\":true}";
+    assert_false(glance_has(detail, "ready"));
+    assert_false(glance_has(detail, "hooks"));
+    assert_true(glance_has(detail, "exit"));
+    assert_false(glance_is_true(detail, "exit"));
+    assert_true(glance_is_true(detail, "found"));
+    size_t length = 0;
+    assert_null(glance_string(detail, "found", &length));
+    assert_memory_equal(glance_string(detail, "owner", &length), "NeoSet/db", strlen("NeoSet/db"));
+    assert_int_equal(length, strlen("NeoSet/db"));
+    assert_false(glance_has(NULL, "owner"));
+    assert_false(glance_has("{\"owner", "owner"));
+    assert_false(glance_has("{\"owner\\", "owner"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_reworded_hook_keeps_its_cause),
+        cmocka_unit_test(a_glance_sees_only_the_outer_members),
         cmocka_unit_test(the_purpose_of_a_write_reads_alike_from_fields_and_from_words),
         cmocka_unit_test(a_reworded_outcome_keeps_its_meaning),
         cmocka_unit_test(a_reworded_end_keeps_its_loss_and_its_exit_code)};
