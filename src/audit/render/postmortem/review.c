@@ -97,8 +97,14 @@ bool review_is_of_focus(const struct review *review, const struct event *event)
         return false;
     if (!focus->is_unplanned)
         return event->operation.journal == focus->journal && event->operation.id == focus->record.id;
-    return ANY(trouble, focus->notes.troubles, focus->notes.trouble_count,
-               trouble->at_us == event->at_us && str_equal(trouble->name, event->name));
+    /* See trouble_shown_us(). */
+    int64_t delay_max_us = event->type == EVENT_TROUBLE ? SAME_CHANGE_US : 0;
+    EACH (trouble, focus->notes.troubles, focus->notes.trouble_count) {
+        int64_t delay_us = event->at_us - trouble->at_us;
+        if (delay_us >= 0 && delay_us <= delay_max_us && str_equal(trouble->name, event->name))
+            return true;
+    }
+    return false;
 }
 
 static bool is_same_object(const struct whole_operation *a, const struct whole_operation *b)
