@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Chooses the time ranges to draw: the whole review, and close-ups of operations too short to see in it. */
+ * Chooses the time ranges to draw: the whole review, and close-ups of operations too short to see in it.
+ *
+ * Example: a report on a day has one troubled rollout of two minutes. It gets a picture of the day, and
+ * one of those two minutes. */
 #include "audit/render/postmortem/chart.h"
 
 #include "audit/join/change.h"

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Draws lanes as text. Each line of the code block begins with a bar, so no name can end the block. */
+ * Draws lanes as text. Each line of the code block begins with a bar, so no name can end the block.
+ *
+ * Example:
+ *
+ *     |12:00:00                12:02:00|
+ *     |22221111111111222222222222222222| Ready replicas
+ *     |____##########__________________| db-1 */
 #include "audit/render/postmortem/chart.h"
 #include "audit/render/postmortem/phrases.h"
 #include "cli/escape.h"

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Limits a report to one cluster, because a user's journal has the operations of all. Only neosetctl records
- * its cluster. A controller's is known by the UIDs of its objects. */
+ * Limits a report to one cluster, because a user's journal has the operations of all. Only neosetctl
+ * records its cluster. A controller's is known by the UIDs of its objects.
+ *
+ * Example: alice resized a NeoSet db in staging and one in production. The controller's journal has the
+ * UID that only the second resize wrote to, so the first is left out. */
 #include "audit/render/postmortem/review.h"
 #include "audit/render/report/rows.h"
 #include "journal/history.h"
 
-/* How well an operation shows that its cluster is the one to report on. */
+/* How well an operation shows that its cluster is the one to report on, from least to most. */
 enum relevance { CONTRADICTED, UNKNOWN, SHARED, ASKED };
 
 static const cJSON *cluster_of(const struct whole_operation *operation)
@@ -26,6 +29,13 @@ struct comparison {
     enum relevance relevance;
 };
 
+static bool is_about_target(const struct whole_operation *operation, const struct journal_entry *intent)
+{
+    const struct journal_operation_record *record = &operation->record;
+    return str_equal(record->object, intent->object) && str_equal(record->name, intent->name) &&
+           str_equal(record->namespace, intent->namespace);
+}
+
 static bool compare_step(void *context, const struct journal_step_record *step)
 {
     struct comparison *comparison = context;
@@ -34,9 +44,8 @@ static bool compare_step(void *context, const struct journal_step_record *step)
         return true;
     EACH (other, comparison->review->operations, comparison->review->operation_count) {
         const char *identity = json_str(other->detail, HISTORY_IDENTITY);
-        if (!identity || cluster_of(other) || !str_equal(other->record.object, intent->object) ||
-            !str_equal(other->record.name, intent->name) ||
-            !str_equal(other->record.namespace, intent->namespace))
+        bool is_of_controller = identity && !cluster_of(other);
+        if (!is_of_controller || !is_about_target(other, intent))
             continue;
         if (str_starts_with(identity, intent->uid)) {
             comparison->relevance = SHARED;
@@ -73,7 +82,9 @@ static int choose_cluster(const struct review *review, struct part_ref asked, co
             return r;
         bool is_shared = is_known_cluster(operation, known) ||
                          operation->parts[operation->part_count - 1].journal != operation->journal;
-        enum relevance relevance = operation == subject ? ASKED : is_shared ? SHARED : comparison.relevance;
+        enum relevance relevance = is_shared ? SHARED : comparison.relevance;
+        if (operation == subject)
+            relevance = ASKED;
         if (relevance >= best && (relevance >= SHARED || !operation->journal->is_implicit)) {
             best = relevance;
             *ret = cluster_of(operation);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The lines under the headline of a GitLabCore's incident or range. */
+ * The lines under the headline of a GitLabCore's incident or range.
+ *
+ * Example: "Worst: Deployment Webservice had 0 of 2 replicas Ready", and then "Change: The controller last
+ * changed Webservice 40s before its outage was seen". */
 #include "audit/render/postmortem/components.h"
 
 #include "audit/render/postmortem/phrases.h"

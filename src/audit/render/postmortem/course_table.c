@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The first screen's table. Six columns do not fit a terminal, so there each row is a field, with its time as
- * the label. */
+ * The first screen's table. Six columns do not fit a terminal, so there each row is a field, with its time
+ * as the label.
+ *
+ * Example, on a terminal:
+ *
+ *     12:00:02  db-1: recreated by the rollout; down for 9.0s
+ *               7.0s running but not Ready: failed its readiness probe
+ *               12:00:11 Ready: a new pod, with db:2 */
 #include "audit/render/postmortem/components.h"
 #include "audit/render/postmortem/phrases.h"
 #include "audit/render/postmortem/sections.h"

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A postmortem's tables as CSV files, with every row. Those that `export` also has use its columns. */
+ * A postmortem's tables as CSV files, with every row. Those that `export` also has use its columns.
+ *
+ * Example: `--csv out` writes out/events.csv, out/outages.csv and the others, and the sheet as
+ * out/summary.csv. `--csv out.csv` writes only the sheet. */
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/sections.h"
 #include "audit/render/report/columns.h"

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Writes one document as HTML, as Markdown, or as text for a terminal. A caller gives the markup for each
+ * form, and its texts only once. All texts are escaped here, because they come from the cluster.
+ *
+ * Example: document_heading() with "Errors" writes <h2>Errors</h2> or "## Errors". The text a|b becomes
+ * a\|b in Markdown. */
 #include "audit/render/postmortem/document.h"
 
 #include "audit/render/postmortem/postmortem.h"
@@ -12,6 +18,8 @@ enum { TEXT_BYTES_MAX = 1000, SHORT_CELL_BYTES = 22, VALUE_COLUMNS_MIN = 12 };
 static const char style[] = {
 #embed "style.css" suffix(, 0)
 };
+
+/* --- escaping ------------------------------------------------------------------------------------------- */
 
 static void escape_html(struct buf *out, const char *text)
 {
@@ -41,14 +49,17 @@ static void escape_html_prose(struct buf *out, const char *text)
  * punctuation has backslashes. Only a code span prevents that. */
 static bool needs_code_span(const char *word)
 {
-    const char *colon = strchr(word, ':');
-    return strpbrk(word, "\\`*_[]<>&~$@#!%{}") || strstr(word, "://") || strcasestr(word, "www.") ||
-           (colon && strchr(colon + 1, ':') && word[strspn(word, "0123456789:.,;()+-TZ")]);
+    bool has_markup = strpbrk(word, "\\`*_[]<>&~$@#!%{}") != NULL;
+    bool is_url = strstr(word, "://") || strcasestr(word, "www.");
+    bool has_two_colons = strchr(word, ':') != strrchr(word, ':');
+    bool is_time = word[strspn(word, "0123456789:.,;()+-TZ")] == '\0';
+    return has_markup || is_url || (has_two_colons && !is_time);
 }
 
 static void add_markdown_word(struct buf *out, const char *word, bool is_code)
 {
-    size_t fence = is_code;
+    /* A code span needs more backticks around it than it has in a row. */
+    size_t fence = is_code ? 1 : 0;
     for (const char *at = word; *at; at++)
         if (*at == '`')
             fence = MAX(fence, strspn(at, "`") + 1);
@@ -82,8 +93,9 @@ static void escape_markdown(struct buf *out, const char *text)
             buf_add_char(out, *text++);
         size_t length = strcspn(text, " |");
         /* Punctuation stays outside a code span, so that the word can be copied. */
-        size_t punctuation =
+        bool ends_clause =
             length > 1 && strchr(".,;:", text[length - 1]) && strncasecmp(text, "www.", 4) != 0;
+        size_t punctuation = ends_clause ? 1 : 0;
         CLEANUP_FREE char *whole = xstrndup(text, length), *word = xstrndup(text, length - punctuation);
         add_markdown_word(out, word, needs_code_span(whole));
         buf_add(out, text + length - punctuation, punctuation);
@@ -139,10 +151,16 @@ void document_markup_terminal(struct document *document, const char *text)
 /* The tab tells wrap_line() where the value begins. No text has one, because it is escaped. */
 void document_field(struct document *document, const char *label)
 {
-    if (document->is_terminal) /* labels are in lower case, as in `neosetctl why` */
-        buf_addf(document->out, "\n  %c%-9s \t", *label ? tolower((unsigned char)*label) : ' ',
-                 label + (*label != '\0'));
+    if (!document->is_terminal)
+        return;
+    /* Labels are in lower case, as in `neosetctl why`. */
+    if (*label)
+        buf_addf(document->out, "\n  %c%-9s \t", tolower((unsigned char)*label), label + 1);
+    else
+        buf_addf(document->out, "\n  %-10s \t", "");
 }
+
+/* --- wrapping for a terminal ---------------------------------------------------------------------------- */
 
 /* Like text_take_line(), but it ends only at a space outside quotes, so a long word exceeds the width. */
 static char *take_command_line(const char **text, size_t width)
@@ -163,7 +181,7 @@ static char *take_command_line(const char **text, size_t width)
         if (!*at)
             break;
     }
-    *text = end + (*end == ' ');
+    *text = *end == ' ' ? end + 1 : end;
     return xstrndup(start, (size_t)(end - start));
 }
 
@@ -192,6 +210,8 @@ static void wrap_lines(struct document *document)
     for (char *rest = text; rest;)
         wrap_line(document->out, strsep(&rest, "\n"), document->columns ?: SIZE_MAX);
 }
+
+/* --- the parts of a document ---------------------------------------------------------------------------- */
 
 void document_text(struct document *document, const char *format, ...)
 {
@@ -282,9 +302,11 @@ void document_note(struct document *document, const char *format, ...)
 void document_quote(struct document *document, const char *lines)
 {
     document_markup(document, "<pre>", "\n");
-    for (size_t length = 0; *lines; lines += length + (lines[length] != '\0')) {
-        length = strcspn(lines, "\n");
-        CLEANUP_FREE char *line = xstrndup(lines, length);
+    while (*lines) {
+        CLEANUP_FREE char *line = xstrndup(lines, strcspn(lines, "\n"));
+        lines += strlen(line);
+        if (*lines == '\n')
+            lines++;
         document_markup(document, "", "    ");
         document_field(document, "");
         if (document->is_markdown)
@@ -295,6 +317,8 @@ void document_quote(struct document *document, const char *lines)
     }
     document_markup(document, "</pre>\n", "");
 }
+
+/* --- tables --------------------------------------------------------------------------------------------- */
 
 void document_table(struct document *document, const char *const *titles)
 {

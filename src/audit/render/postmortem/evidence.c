@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The part of a page about a time that nobody recorded: a headline, a picture and a table of what Kubernetes
- * stated. It draws no conclusion. With the Events that are left, a pod that failed first can look like the
- * victim, and a full outage like a partial one. */
+ * The part of a page about a time that nobody recorded: a headline, a picture and a table of what
+ * Kubernetes stated. It draws no conclusion. With the Events that are left, a pod that failed first can
+ * look like the victim, and a full outage like a partial one.
+ *
+ * Example: the headline is "Evidence of db from 11:00 to 12:00: 2 of 3 pods are Ready now, but not db-1",
+ * and a row says "11:40 db-1 container db exited with code 1". */
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/chart.h"
 #include "audit/render/postmortem/phrases.h"
@@ -56,7 +59,8 @@ static void count_pods(const struct review *review, const struct workload *workl
         const struct noted_state *state = find_listed(review, workload_find_member(workload, pod));
         bool is_leaving = state && state->is_terminating && state->has_ready_condition;
         census->desired++;
-        census->terminating += is_leaving;
+        if (is_leaving)
+            census->terminating++;
         if (state && (state->is_ready || is_leaving))
             census->ready++;
         else
@@ -77,10 +81,10 @@ static char *readiness_text(const struct review *review, const struct census *ce
     CLEANUP_FREE char *when =
         is_now ? xstrdup("now")
                : xasprintf("when the recording began at %s", phrase_time(review, past->until_us).text);
+    const char *singular = is_now ? "is" : "was", *plural = is_now ? "are" : "were";
     if (census->desired == 0)
-        return xasprintf("no pod %s desired %s", is_now ? "is" : "was", when);
-    const char *verb =
-        census->desired == 1 || census->ready == 1 ? (is_now ? "is" : "was") : (is_now ? "are" : "were");
+        return xasprintf("no pod %s desired %s", singular, when);
+    const char *verb = census->desired == 1 || census->ready == 1 ? singular : plural;
     bool names_pods = census->ready > 0 && census->ready < census->desired &&
                       cJSON_GetArraySize(census->unready) <= PODS_NAMED;
     CLEANUP_FREE char *names = names_pods ? course_pods_text(census->unready) : NULL;
@@ -100,9 +104,9 @@ char *evidence_headline(const struct review *review)
             (!review->scope.namespace || str_equal(review->scope.namespace, workload->namespace)))
             count_pods(review, workload, &census);
     const struct workload_time time = evidence_time(review);
-    const char *name = review->scope.name
-                           ?: census.workloads == 1 ? owner_name(census.workload->owner)
-                                                    : NULL;
+    const char *name = review->scope.name;
+    if (!name && census.workloads == 1)
+        name = owner_name(census.workload->owner);
     CLEANUP_FREE char *readiness = census.workloads > 0 ? readiness_text(review, &census) : NULL;
     return xasprintf("Evidence of %s from %s to %s%s%s",
                      name ?: phrase_count(census.workloads, "StatefulSet").text,
@@ -159,10 +163,12 @@ static void add_picture(struct document *document, const struct review *review)
     int64_t margin_us = MAX((time.until_us - time.since_us) / 50, US_PER_S);
     struct lanes lanes = {.since_us = time.since_us - margin_us, .until_us = time.until_us + margin_us};
     /* At the limit, the pods to which something happened get the lanes. */
-    for (int is_routine = 0; is_routine <= 1; is_routine++)
-        EACH (statement, review->statements.items, review->statements.count)
-            if (statement_is_routine(statement) == is_routine)
-                add_mark(&lanes, review, statement);
+    EACH (statement, review->statements.items, review->statements.count)
+        if (!statement_is_routine(statement))
+            add_mark(&lanes, review, statement);
+    EACH (statement, review->statements.items, review->statements.count)
+        if (statement_is_routine(statement))
+            add_mark(&lanes, review, statement);
     lanes_sort(&lanes);
     if (lanes.count > 0)
         chart_draw(document, review, &lanes);
@@ -276,7 +282,8 @@ static void add_row(struct document *document, const struct review *review, cons
         return;
     }
     document_cell(document, "%s", time.text);
-    document_cell(document, "%s%s", statement->pod ? "" : *subject ? "◆ " : "◆", subject);
+    const char *sign_of_edit = *subject ? "◆ " : "◆";
+    document_cell(document, "%s%s", statement->pod ? "" : sign_of_edit, subject);
     document_cell(document, "%s", statement->text);
     document_cell(document, "%s", again);
 }
@@ -285,10 +292,10 @@ static void add_table(struct document *document, const struct review *review)
 {
     static const char *const titles[] = {"Time", "Pod", "What Kubernetes stated", "Repeats", NULL};
     struct rows rows = fold(&review->statements, FOLD_SIMULTANEOUS);
-    for (enum folding folding = FOLD_EACH_POD; folding <= FOLD_ALL_PODS && rows.count > ROWS_UNFOLDED;
-         folding++) {
+    static const enum folding further[] = {FOLD_EACH_POD, FOLD_ALL_PODS};
+    for (size_t i = 0; i < ARRAY_SIZE(further) && rows.count > ROWS_UNFOLDED; i++) {
         rows_done(&rows);
-        rows = fold(&review->statements, folding);
+        rows = fold(&review->statements, further[i]);
     }
     size_t shown = MIN(rows.count, ROWS_SHOWN);
     SORT(rows.items, rows.count, by_importance);

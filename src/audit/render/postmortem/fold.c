@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Shortens a page's chronology: three or more routine events of one workload in a row become one row.
+ *
+ * Example: the twelve events of a smooth rollout read "Routine until 12:01:30: 3 pods deleted (db-2, db-1,
+ * db-0); 3 pods created (db-2, db-1, db-0); 3 planned outages ended". */
 #include "audit/render/postmortem/fold.h"
 
 #include "audit/render/postmortem/phrases.h"
@@ -18,23 +23,34 @@ static const struct tally {
     {EVENT_CREATED, "object", "created", false},      {EVENT_CHANGED, "object", "changed", false},
 };
 
+static bool is_routine_type(enum event_type type)
+{
+    switch (type) {
+    case EVENT_POD_DOWN:
+    case EVENT_HOOK_STARTED:
+    case EVENT_POD_SCHEDULED:
+    case EVENT_POD_READY:
+    case EVENT_POD_GONE:
+        return true;
+    default:
+        return ANY(tally, tallies, ARRAY_SIZE(tallies), tally->type == type);
+    }
+}
+
 /* A person's step is never routine, nor is the recreation of a StatefulSet, or what happens in an incident.
  */
 static bool is_routine(const struct event *event)
 {
-    if (event->severity != EVENT_INFO || event->incident || !event->owner || event_is_of_owner(event))
+    if (event->severity != EVENT_INFO || event->incident)
         return false;
-    bool is_by_user = (event->actor && !str_equal(event->actor, ACTOR_CONTROLLER)) ||
-                      (event->operation.journal && event->operation.journal->is_neosetctl);
-    if (event->is_of_eviction)
+    if (!event->owner || event_is_of_owner(event) || event->is_of_eviction)
         return false;
-    if (is_by_user || event->ends_in_place) /* only its row says why the rollout went on with new pods */
+    bool has_user = event->actor && !str_equal(event->actor, ACTOR_CONTROLLER);
+    bool is_of_neosetctl = event->operation.journal && event->operation.journal->is_neosetctl;
+    if (has_user || is_of_neosetctl)
         return false;
-    if (ANY(tally, tallies, ARRAY_SIZE(tallies), tally->type == event->type))
-        return true;
-    return event->type == EVENT_POD_DOWN || event->type == EVENT_HOOK_STARTED ||
-           event->type == EVENT_POD_SCHEDULED || event->type == EVENT_POD_READY ||
-           event->type == EVENT_POD_GONE;
+    /* Only that row says why the rollout went on with new pods. */
+    return !event->ends_in_place && is_routine_type(event->type);
 }
 
 /* An event, and how many changes of leader and gaps came before it. */
@@ -107,8 +123,9 @@ static size_t run_length(const struct item *items, size_t count)
 static bool repeats_preemption(const struct review *review, const struct event *event)
 {
     bool is_trouble = event->type == EVENT_TROUBLE && str_equal(event->label, MEMBERS_PREEMPTED);
-    if (!is_trouble &&
-        !(event->type == EVENT_POD_TERMINATING && str_equal(event->state->reason, MEMBERS_PREEMPTED)))
+    bool is_deletion =
+        event->type == EVENT_POD_TERMINATING && str_equal(event->state->reason, MEMBERS_PREEMPTED);
+    if (!is_trouble && !is_deletion)
         return false;
     EACH (outage, review->notes.outages, review->notes.outage_count)
         if (llabs(outage->down_us - event->at_us) < SLACK_US &&
@@ -116,6 +133,13 @@ static bool repeats_preemption(const struct review *review, const struct event *
             str_equal(outage->namespace, event->namespace))
             return true;
     return false;
+}
+
+static bool is_told_elsewhere(const struct review *review, const struct event *event)
+{
+    bool is_back_off =
+        event->warning && str_equal(event->warning->reason, "BackOff"); /* the crash has a row */
+    return is_back_off || repeats_preemption(review, event);
 }
 
 static int by_place(const void *a, const void *b)
@@ -128,7 +152,8 @@ struct folded_events fold_routine(const struct review *review)
     const struct events *all = &review->chronology.events;
     CLEANUP_FREE struct item *items = xcalloc(all->count + 1, sizeof *items);
     for (size_t i = 0, period = 0; i < all->count; i++) {
-        period += all->items[i].owner == NULL;
+        if (!all->items[i].owner)
+            period++;
         items[i] = (struct item){&all->items[i], period};
     }
     SORT(items, all->count, by_object_then_time);
@@ -139,9 +164,7 @@ struct folded_events fold_routine(const struct review *review)
             rows.folded += length;
             i += length;
         } else {
-            const struct member_warning *warning = items[i].event->warning; /* a crash has its own row */
-            if (!repeats_preemption(review, items[i].event) &&
-                !(warning && str_equal(warning->reason, "BackOff")))
+            if (!is_told_elsewhere(review, items[i].event))
                 APPEND(rows.rows, rows.count, (struct folded_row){items[i].event, NULL});
             i++;
         }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The first screen of a report, and the other incidents. */
+ * The first screen of a report, and the other incidents.
+ *
+ * Example: the headline is "db was down for 24s". The line of facts under it reads "2026-11-30 12:00:02 to
+ * 12:02:10 UTC · namespace shop · below the desired count for 2m08s · volumes unchanged". The lines, the
+ * picture and the table follow. */
 #include "audit/judge/component_signs.h"
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/components.h"
@@ -19,6 +23,8 @@ struct harm {
     enum bound bound;
 };
 enum { HARM_KINDS = 5 };
+
+/* --- the headline --------------------------------------------------------------------------------------- */
 
 /* Worst first. Returns their number. */
 static size_t find_harms(const struct review *review, const struct incident *incident,
@@ -83,6 +89,8 @@ char *incident_headline(const struct review *review, const struct incident *inci
                      loss ?: "", is_ongoing ? " (ongoing)" : "");
 }
 
+/* --- the line of facts ---------------------------------------------------------------------------------- */
+
 /* Follows each statement that no outage was seen. */
 static const char *gap_clause(const struct review *review, const struct incident *incident)
 {
@@ -92,22 +100,36 @@ static const char *gap_clause(const struct review *review, const struct incident
     return "";
 }
 
-/* Each duration stands once, and the headline has the first. */
+static bool lasts_as_long(const struct harm *a, const struct harm *b)
+{
+    return llabs(a->duration_us - b->duration_us) < US_PER_S;
+}
+
+/* Each duration stands once, and the headline has the first. The last harm is the length of the incident. */
+static void add_harm(struct document *document, const struct harm *harms, size_t count, size_t index)
+{
+    const struct harm *harm = &harms[index], *whole = &harms[count - 1];
+    struct phrase lasted = phrase_duration(harm->duration_us, harm->bound);
+    bool has_new_duration = index > 0 && !lasts_as_long(harm, harm - 1) && !lasts_as_long(harm, &harms[0]);
+    if (has_new_duration && harm->fact) {
+        document_text(document, " · %s for %s", harm->fact, lasted.text);
+    } else if (has_new_duration) {
+        document_text(document, " · %s from start to end", lasted.text);
+    } else if (harm->fact) {
+        /* Without a duration, the mildest harm is not worth naming, as the worse ones imply it. */
+        bool has_milder = index + 2 < count;
+        bool is_throughout = whole->duration_us - harm->duration_us < US_PER_S;
+        if (has_milder && (index > 0 || is_throughout))
+            document_text(document, " · %s", harm->fact);
+    }
+}
+
 static void add_harms(struct document *document, const struct review *review, const struct incident *incident)
 {
     struct harm harms[HARM_KINDS];
     size_t count = find_harms(review, incident, harms);
-    for (size_t i = is_worst_brief(harms, count) ? 2 : 0; i < count; i++) {
-        struct phrase lasted = phrase_duration(harms[i].duration_us, harms[i].bound);
-        bool is_new = i > 0 && llabs(harms[i].duration_us - harms[i - 1].duration_us) >= US_PER_S &&
-                      llabs(harms[i].duration_us - harms->duration_us) >= US_PER_S;
-        bool is_throughout = harms[count - 1].duration_us - harms[i].duration_us < US_PER_S;
-        if (harms[i].fact && (is_new || (i + 2 < count && (i > 0 || is_throughout))))
-            document_text(document, " · %s%s%s", harms[i].fact, is_new ? " for " : "",
-                          is_new ? lasted.text : "");
-        else if (is_new)
-            document_text(document, " · %s from start to end", lasted.text);
-    }
+    for (size_t i = is_worst_brief(harms, count) ? 2 : 0; i < count; i++)
+        add_harm(document, harms, count, i);
     const struct downtime *impact = &incident->impact;
     bool is_count_proven =
         !bound_may_be_shorter(impact->bound) && (!incident->has_end || impact->bound == BOUND_EXACT);
@@ -144,10 +166,13 @@ static void add_kept_volumes(struct document *document, const struct incident *i
             continue;
         EACH (old, before->volumes, before->volume_count) {
             const struct member_volume *now = state_find_volume(states_at(member, until_us), old->claim);
-            if (old->volume && (!now || now->is_terminating || !str_equal(old->volume, now->volume)))
+            bool is_kept = now && !now->is_terminating && str_equal(old->volume, now->volume);
+            if (old->volume && !is_kept)
                 return;
-            grown += old->capacity && now && !str_equal(old->capacity, now->capacity);
-            kept += old->volume != NULL;
+            if (old->volume)
+                kept++;
+            if (old->capacity && now && !str_equal(old->capacity, now->capacity))
+                grown++;
         }
     }
     if (kept == 0 || incident->lost_volumes > 0)
@@ -183,6 +208,8 @@ static void add_facts(struct document *document, const struct review *review, co
         add_kept_volumes(document, incident);
     document_markup(document, "</p>\n", "\n");
 }
+
+/* --- the rest of the first screen ----------------------------------------------------------------------- */
 
 /* Workloads that fail together often share a cause, such as a node. The report names them, and concludes
  * nothing. */

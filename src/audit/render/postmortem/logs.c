@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The logs that --keep-logs has saved. They can hold passwords, so a report quotes them only on request. */
+ * The logs that --keep-logs has saved. They can hold passwords, so a report quotes them only on request.
+ *
+ * Example: a crash loop of db-1 has left ten logs. With --logs, the report quotes the first and the last,
+ * and counts the rest. */
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/phrases.h"
 #include "audit/render/postmortem/sections.h"
@@ -115,8 +118,9 @@ static int64_t explained_us(const struct member_log *kept, const struct phase *p
 static char *last_lines(const char *text)
 {
     const char *start = text + strlen(text);
-    for (int lines = 0; start > text && (start[-1] != '\n' || ++lines < EXCERPT_LINES);)
-        start--;
+    for (int lines = 0; start > text; start--)
+        if (start[-1] == '\n' && ++lines == EXCERPT_LINES)
+            break;
     return xstrdup(start);
 }
 
@@ -174,7 +178,9 @@ void postmortem_logs(struct document *document, const struct review *review)
     document_text(document,
                   "Logs can contain passwords and personal data. Read them before you share this report.");
     document_markup(document, "</aside>\n", "**\n");
-    for (size_t i = 0; i < count && shown < LOGS_SHOWN && !(all[i].is_repeat && shown > 0); i++) {
+    for (size_t i = 0; i < count && shown < LOGS_SHOWN; i++) {
+        if (all[i].is_repeat && shown > 0) /* the repeats come last */
+            break;
         CLEANUP_FREE char *text = read_log(all[i].log);
         if (!text) {
             missing++;

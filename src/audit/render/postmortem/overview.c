@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The picture of several workloads: one bar for each, with its downtime and its releases. */
+ * The picture of several workloads: one bar for each, with its downtime and its releases.
+ *
+ * Example: the bar of db is green, and red for the 24 seconds in which no pod served. Beside it stands
+ * "down 24s, 2 releases". */
 #include "audit/render/postmortem/lanes.h"
 #include "audit/render/postmortem/phrases.h"
 
@@ -19,9 +22,8 @@ static void add_levels(struct lane *lane, const struct lanes *lanes, const struc
         if (level->is_estimate || level->ready == NOT_KNOWN)
             continue;
         if (level->is_short || (level->is_unwell && incidents_find(incidents, time))) {
-            mark.kind = !incidents_find(incidents, time) ? MARK_PLANNED
-                        : level->ready == 0              ? MARK_DOWN
-                                                         : MARK_DEGRADED;
+            enum mark_kind harm = level->ready == 0 ? MARK_DOWN : MARK_DEGRADED;
+            mark.kind = incidents_find(incidents, time) ? harm : MARK_PLANNED;
             mark.text = level->ready == 0 ? "no Ready pod" : "below the desired count";
         }
         if (level->ready > 0 || mark.kind != MARK_READY)

@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Words for times, ids, outcomes and objects, as short as one report allows.
+ *
+ * Example: a report on one day in one namespace says "07:38:15" and "db-0". A wider one says "2026-11-30
+ * 07:38:15" and "db-0 in shop". */
 #include "audit/render/postmortem/phrases.h"
 
 #include "audit/render/report/rows.h"

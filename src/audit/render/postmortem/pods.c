@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The table of what each pod ran, where, and on which volumes. */
+ * The table of what each pod ran, where, and on which volumes.
+ *
+ * A row is a run: the states of one pod with one template. For example, db-0 is created with db:1, updated
+ * in place to db:2, and later recreated. That makes three rows. */
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/phrases.h"
 #include "audit/render/postmortem/sections.h"
@@ -15,7 +18,7 @@ struct run {
     const struct noted_state *bound; /* the last before a deletion */
     const struct noted_state *grown; /* the last with an expansion, or NULL */
     int64_t failures;
-    int distance; /* from the worst incident; the nearest are shown */
+    bool is_apart, is_of_other_workload; /* from the worst incident; the nearest are shown */
 };
 
 /* After an update in place, a pod stays Ready on its old image until the container restarts. That is not yet
@@ -23,26 +26,29 @@ struct run {
 static struct run read_run(const struct review *review, const struct noted_state *first)
 {
     struct run run = {.first = first, .last = first, .bound = first};
-    for (const struct noted_state *state = first;
-         state && state_runs_same(first, state) &&
-         (state == first || !review_ends_before(review, state->since_us));
+    for (const struct noted_state *state = first; state && state_runs_same(first, state);
          state = state_next(state)) {
+        if (state != first && review_ends_before(review, state->since_us))
+            break;
         bool runs_old_image = false;
         EACH (container, state->containers, state->container_count) {
             run.failures += container->failures;
             runs_old_image |= container->stop_by_us == STOP_FOR_NEW_IMAGE;
         }
         EACH (volume, state->volumes, state->volume_count)
-            run.grown = volume->grew_from ? state : run.grown;
+            if (volume->grew_from)
+                run.grown = state;
         run.last = state;
-        run.ready = !run.ready && state->is_ready && !runs_old_image ? state : run.ready;
-        run.bound = state->volume_count > 0 && !state->volumes->is_terminating ? state : run.bound;
+        if (!run.ready && state->is_ready && !runs_old_image)
+            run.ready = state;
+        if (state->volume_count > 0 && !state->volumes->is_terminating)
+            run.bound = state;
     }
     const struct workload_time time = {first->namespace, first->owner, first->since_us, run.last->until_us};
     const struct workload_time *worst = review->worst ? &review->worst->time : &time;
     /* The pod whose deletion began the incident can have ended a moment before it. */
-    bool is_apart = time.until_us < worst->since_us - US_PER_S || time.since_us > worst->until_us;
-    run.distance = 2 * is_apart + (workload_compare(&time, worst) != 0);
+    run.is_apart = time.until_us < worst->since_us - US_PER_S || time.since_us > worst->until_us;
+    run.is_of_other_workload = workload_compare(&time, worst) != 0;
     return run;
 }
 
@@ -54,7 +60,9 @@ static int by_pod(const void *a, const void *b)
 static int by_distance(const void *a, const void *b)
 {
     const struct run *left = a, *right = b;
-    return COMPARE(left->distance, right->distance) ?: COMPARE(right->failures, left->failures) ?: by_pod(b, a);
+    int order = COMPARE(left->is_apart, right->is_apart)
+                    ?: COMPARE(left->is_of_other_workload, right->is_of_other_workload);
+    return order ?: COMPARE(right->failures, left->failures) ?: by_pod(b, a);
 }
 
 static void add_runs(const struct review *review, const struct noted_state *state, struct run **runs,
@@ -80,18 +88,20 @@ static int64_t start_us(const struct noted_state *state)
     return is_just_created(state) ? state->created_us : state->since_us;
 }
 
+static const char *start_text(const struct noted_state *first)
+{
+    if ((state_has_older_pod(first) || first->is_found) && !is_just_created(first))
+        return "or earlier";
+    return first->previous && str_equal(first->previous->uid, first->uid) ? "in place" : "new pod";
+}
+
 static void add_row(struct document *document, const struct review *review, const struct run *run)
 {
     const struct noted_state *first = run->first, *last = run->last;
     CLEANUP_FREE char *pod = phrase_object(review, NULL, first->namespace, first->pod);
     CLEANUP_FREE char *images = state_images_text(last), *volumes = state_volumes_text(run->bound);
-    bool is_older = state_has_older_pod(first);
-    bool is_update = first->previous && str_equal(first->previous->uid, first->uid);
     document_cell(document, "%s", pod);
-    document_cell(document, "%s %s", phrase_time(review, start_us(first)).text,
-                  (is_older || first->is_found) && !is_just_created(first) ? "or earlier"
-                  : is_update                                              ? "in place"
-                                                                           : "new pod");
+    document_cell(document, "%s %s", phrase_time(review, start_us(first)).text, start_text(first));
     /* The recorder found this pod, so it can have been Ready before its first note. */
     bool may_have_served = first->is_found && (run->ready == first || !is_just_created(first));
     document_cell(document, "%s%s", run->ready ? phrase_time(review, run->ready->since_us).text : "not seen",

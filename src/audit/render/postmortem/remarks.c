@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What a reader must know to take the figures rightly. The answers about an operation share some of these
- * lines. */
+ * lines.
+ *
+ * Each function adds its remark only if it applies. For example, an incident with a lost node gets "The
+ * times omit the 40 to 50 s that Kubernetes usually takes to notice a lost node". */
 #include "audit/judge/trouble.h"
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/phrases.h"
@@ -79,31 +82,45 @@ void answer_say_lost_pvcs(struct answer *answer, const struct review *review)
     answer_say_events(answer, review, EVENT_PVC_RECREATED, false);
 }
 
+static bool is_for_good(const struct workload_down *stop)
+{
+    return stop->kind == WORKLOAD_DELETED && !stop->wanted_us;
+}
+
+/* A scale to 0, or a deletion for good, within the report's range. */
+static bool is_stop_in_range(const struct review *review, const struct workload_down *stop)
+{
+    if (is_for_good(stop))
+        return review_overlaps(review, stop->since_us, stop->since_us);
+    return stop->kind == WORKLOAD_SCALED && review_overlaps(review, stop->since_us, stop->until_us);
+}
+
+static void say_stop(struct answer *answer, const struct review *review, const struct workload *workload,
+                     const struct workload_down *stop)
+{
+    CLEANUP_FREE char *name = phrase_object(review, NULL, workload->namespace, workload->owner);
+    struct phrase since = phrase_time(review, stop->since_us);
+    struct phrase lasted =
+        phrase_duration(stop->until_us - stop->since_us, stop->has_recovered ? stop->bound : BOUND_AT_LEAST);
+    if (is_for_good(stop))
+        answer_say(answer, "%s was deleted, and has had no Ready pod since %s", name, since.text);
+    else
+        answer_say(answer, "%s was scaled to 0, and was stopped for %s from %s", name, lasted.text,
+                   since.text);
+}
+
 void answer_say_stops(struct answer *answer, const struct review *review)
 {
-    size_t shown = 0;
+    size_t count = 0;
     EACH (workload, review->incidents.members.workloads, review->incidents.members.workload_count) {
-        for (size_t k = workload->down_count; k-- > 0;) {
-            const struct workload_down *stop = &workload->downs[k];
-            bool is_for_good = stop->kind == WORKLOAD_DELETED && !stop->wanted_us;
-            if ((stop->kind != WORKLOAD_SCALED && !is_for_good) ||
-                !review_overlaps(review, stop->since_us, is_for_good ? stop->since_us : stop->until_us) ||
-                !filter_covers(&review->scope, workload->owner, NULL, NULL) || shown++ >= EVENTS_SHOWN)
-                continue;
-            CLEANUP_FREE char *name = phrase_object(review, NULL, workload->namespace, workload->owner);
-            struct phrase since = phrase_time(review, stop->since_us);
-            if (is_for_good)
-                answer_say(answer, "%s was deleted, and has had no Ready pod since %s", name, since.text);
-            else
-                answer_say(answer, "%s was scaled to 0, and was stopped for %s from %s", name,
-                           phrase_duration(stop->until_us - stop->since_us,
-                                           stop->has_recovered ? stop->bound : BOUND_AT_LEAST)
-                               .text,
-                           since.text);
-        }
+        if (!filter_covers(&review->scope, workload->owner, NULL, NULL))
+            continue;
+        for (size_t i = workload->down_count; i-- > 0;)
+            if (is_stop_in_range(review, &workload->downs[i]) && count++ < EVENTS_SHOWN)
+                say_stop(answer, review, workload, &workload->downs[i]);
     }
-    if (shown > EVENTS_SHOWN)
-        answer_say(answer, "And %s", phrase_count(shown - EVENTS_SHOWN, "more stop").text);
+    if (count > EVENTS_SHOWN)
+        answer_say(answer, "And %s", phrase_count(count - EVENTS_SHOWN, "more stop").text);
 }
 
 /* The journal does not list a group's members, but they share a namespace. */
@@ -170,29 +187,37 @@ static void say_gaps(struct answer *answer, const struct review *review, const s
             "The incident reaches beyond this report's range. For all its events, widen --since and --until");
 }
 
+/* The first container that was running at this time, and later reported OOMKilled; or NULL. */
+static const struct member_container *find_oom_kill(const struct review *review,
+                                                    const struct noted_states *member, int64_t at_us)
+{
+    const struct noted_state *first = states_at(member, at_us);
+    for (const struct noted_state *state = first ? state_next(first) : NULL; state;
+         state = state_next(state)) {
+        if (!str_equal(state->uid, first->uid) || !review_overlaps(review, state->since_us, state->since_us))
+            break;
+        EACH (container, state->containers, state->container_count) {
+            bool was_running = container->started_us <= at_us && at_us <= container->finished_us;
+            if (was_running && str_equal(container->exit_reason, "OOMKilled"))
+                return container;
+        }
+    }
+    return NULL;
+}
+
 /* If the kernel kills only a child process, the container reports that whenever it stops. */
 static void say_late_oom_kill(struct answer *answer, const struct review *review,
                               const struct incident *incident)
 {
-    const struct noted_states *member = workload_find_member(incident->workload, incident->signs->name);
-    const struct noted_state *first = states_at(member, incident->time.since_us);
-    for (const struct noted_state *state = first ? state_next(first) : NULL;
-         state && str_equal(state->uid, first->uid) &&
-         review_overlaps(review, state->since_us, state->since_us);
-         state = state_next(state))
-        EACH (container, state->containers, state->container_count) {
-            if (!str_equal(container->exit_reason, "OOMKilled") ||
-                container->started_us > incident->time.since_us ||
-                container->finished_us < incident->time.since_us)
-                continue;
-            if (container->failures == 0 && container->finished_us > incident->time.until_us)
-                answer_say(answer,
-                           "When %s stopped at %s, its container %s reported OOMKilled: one of its processes "
-                           "was killed for lack of memory, at some time since %s",
-                           state->pod, phrase_time(review, container->finished_us).text, container->name,
-                           phrase_time(review, container->started_us).text);
-            return;
-        }
+    const char *pod = incident->signs->name;
+    const struct member_container *container =
+        find_oom_kill(review, workload_find_member(incident->workload, pod), incident->time.since_us);
+    if (container && container->failures == 0 && container->finished_us > incident->time.until_us)
+        answer_say(answer,
+                   "When %s stopped at %s, its container %s reported OOMKilled: one of its processes "
+                   "was killed for lack of memory, at some time since %s",
+                   pod, phrase_time(review, container->finished_us).text, container->name,
+                   phrase_time(review, container->started_us).text);
 }
 
 /* An update of the only pod is no incident, but it can be worse than the one that it follows. */

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Finds and ranks the operations of a review. */
+ * Finds and ranks the operations of a review.
+ *
+ * The ranks decide which operations a page shows. For example, a rollout with a crash comes before its
+ * rollback, that before a smooth rollout, and that before a mere edit. */
 #include "audit/render/postmortem/review.h"
 
 #include "audit/judge/trouble.h"
 
+/* From least to most. */
 enum severity {
     SEVERITY_EDIT,
     SEVERITY_SECONDARY, /* it accompanies the operation that a reader asks about */
@@ -46,7 +50,8 @@ size_t review_rank(const struct review *review, const struct whole_operation *op
     size_t rank = 0;
     /* Among equals the newer matters more, so this order reaches the limit soonest. */
     for (size_t i = review->operation_count; i-- > 0 && rank < REVIEW_RANK_MAX;)
-        rank += compare_severity(&review->operations[i], operation) > 0;
+        if (compare_severity(&review->operations[i], operation) > 0)
+            rank++;
     return rank;
 }
 

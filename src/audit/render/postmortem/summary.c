@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The sheet: all rows of the page's tables of outages, and those of the time between its incidents, for a
- * reader with a spreadsheet. */
+ * reader with a spreadsheet.
+ *
+ * Example, with some of its columns:
+ *
+ *     when_utc  pod   what_happened                      who   seconds_down  kind
+ *     12:00:00        deployed image 1 -> 2              helm                change
+ *     12:00:02        Incident: db was degraded for 9s                       incident
+ *     12:00:02  db-1  recreated by the rollout                 9             outage */
 #include "audit/load/objects.h"
 #include "audit/render/postmortem/components.h"
 #include "audit/render/postmortem/phrases.h"
