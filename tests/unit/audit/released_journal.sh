@@ -58,28 +58,42 @@ table_of() { # CSV COLUMNS: the header's first COLUMNS names and their values
         jq -c --argjson n "$2" '.[] | to_entries[:$n] | map(select(.key | IN("reason", "age_s") | not))'
 }
 
-keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
-    local columns released
-    columns=$(head -1 "$1" | tr , '\n' | wc -l)
-    released=$(table_of "$1" "$columns")
-    "$audit" export "$(basename "$1" .csv)" "${@:2}" >"$scratch/now.csv" 2>/dev/null &&
-        [ -n "$released" ] && diff <(echo "$released") <(table_of "$scratch/now.csv" "$columns")
+# Up to 0.14, an outage had the times of its notes. It now has those of its pod's states, which were noted a moment apart.
+# So these columns, which no entry stores, may move by 0.2 seconds. An incident's id ends with its start.
+declare -A derived_times=(
+    [operations]='outage_s'
+    [outages]='down up duration_s incident'
+    [incidents]='begun ended duration_s none_ready_s below_desired_s incident'
+    [phases]='incident')
+
+differing_cells() { # RELEASED_ROWS ROWS DERIVED_COLUMNS
+    jq -nr --slurpfile released "$1" --slurpfile now "$2" --arg derived "$3" '
+        def split_time:
+            if test("Z$") then capture("(?<text>.*)(?<second>....-..-..T..:..:..)(?<fraction>[.][0-9]+)Z$")
+                | {text, seconds: ((.second + "Z" | fromdate) + ("0" + .fraction | tonumber))}
+            else {text: "", seconds: tonumber} end;
+        def are_close: all(. != "") and (map(split_time) | .[0].text == .[1].text and (.[0].seconds - .[1].seconds | fabs) < 0.2);
+        def is_kept: .[0] == .[1] or (.[0].key == .[1].key and (.[0].key | IN($derived | split(" ")[])) and (map(.value) | are_close));
+        [$released, $now] | transpose[] | if all then transpose[] | select(is_kept | not) else . end | tojson'
 }
 
-# 0.9 took downtime from outage notes, and called it exact although its recorder was killed in that second.
-correct_downtime() {
-    sed -i -e '/,31.300114,35.180295,/s/"exact"/"at_least"/' -e 's/,31.300114,35.180295,/,31.299921,35.168959,/' \
-        -e 's/,0.000000,18.088317,/,0.000000,18.086166,/' "$scratch/0.9/incidents.csv"
+keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
+    local table columns cells
+    table=$(basename "$1" .csv)
+    columns=$(head -1 "$1" | tr , '\n' | wc -l)
+    table_of "$1" "$columns" >"$scratch/released.json" && [ -s "$scratch/released.json" ] &&
+        "$audit" export "$table" "${@:2}" >"$scratch/now.csv" 2>/dev/null &&
+        table_of "$scratch/now.csv" "$columns" >"$scratch/now.json" &&
+        cells=$(differing_cells "$scratch/released.json" "$scratch/now.json" "${derived_times[$table]:-}") &&
+        ! grep . <<<"$cells"
 }
+
+# 0.9 called a downtime exact although its recorder was killed in that second.
+correct_downtime() { sed -i -e '/,31.300114,35.180295,/s/"exact"/"at_least"/' "$scratch/0.9/incidents.csv"; }
 
 # 0.9 took the deletion by an interrupted resize for a response to it.
 correct_response() {
     sed -i -e 's/,1,"deletion","2027-01-02T19:33:20.935680Z","b459:72"/,0,,,/' "$scratch/0.9/incidents.csv"
-}
-
-# 0.10 ended an incident with its outage note, 288 microseconds before the state in which the pod served again.
-correct_incident_end() {
-    sed -i -e 's/10.271129Z/10.271417Z/; s/,36.862884,/,36.863172,/; s/,35.390098,/,35.390386,/' "$scratch/0.10/incidents.csv"
 }
 
 # 0.4 called the outage of a lost node's pod exact, which began before Kubernetes noticed.
@@ -114,7 +128,6 @@ for version in 0.{2..14}; do
     [ "$version" != 0.9 ] || correct_response
     [ "$version" != 0.14 ] || correct_hooks
     [ "$version" != 0.4 ] || correct_lost_node
-    [ "$version" != 0.10 ] || correct_incident_end
     [ "$version" != 0.10 ] || correct_outage_end
     both=()
     for file in "$scratch/$version"/*.db; do
