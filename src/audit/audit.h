@@ -56,13 +56,14 @@ struct audit {
     void *context;
     struct note_cache *notes; /* NULL until needed */
     struct joins *joins;
-    struct batches *batches; /* see load/batches.h */
-    size_t batch_notes;      /* 0 for the default size of a batch */
-    struct judged *shared;   /* see render/report/judged.h */
-    int cluster;             /* the only one that reports read, or 0 for all */
-    bool skips_estimates;    /* reports read no reconstructed outage; see load/past.h */
-    bool opens_only_named;   /* audit_open() adds no further journals of neosetctl */
-    bool found_nothing;      /* neosetctl's journal may have what was asked for */
+    struct batches *batches;   /* see load/batches.h */
+    size_t batch_notes;        /* 0 for the default size of a batch */
+    struct judged *shared;     /* see render/report/judged.h */
+    struct prepared *prepared; /* the same */
+    int cluster;               /* the only one that reports read, or 0 for all */
+    bool skips_estimates;      /* reports read no reconstructed outage; see load/past.h */
+    bool opens_only_named;     /* audit_open() adds no further journals of neosetctl */
+    bool found_nothing;        /* neosetctl's journal may have what was asked for */
 };
 
 /* Opens the files; a journal that is given twice (the same file, or an older copy) is read once, the longer

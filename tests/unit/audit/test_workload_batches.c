@@ -122,6 +122,29 @@ static void expect_same_tables(struct history *history)
     assert_string_equal(in_batches, at_once);
 }
 
+/* Some columns of each table that needs the judged history. */
+static char *all_tables_of(struct history *history, const struct audit_filter *filter, size_t batch_notes)
+{
+    static const char query[] =
+        "SELECT 'event', time || ifnull(target, '') || message || ifnull(incident, '') FROM events"
+        " UNION ALL SELECT 'operation', id || ifnull(verdict, '') || ifnull(outage_s, '') FROM operations"
+        " UNION ALL SELECT 'outage', down || pod || duration_s FROM outages"
+        " UNION ALL SELECT 'incident', incident || duration_s FROM incidents"
+        " UNION ALL SELECT 'member', begun || pod || state FROM members"
+        " UNION ALL SELECT 'phase', begun || pod || phase FROM phases"
+        " UNION ALL SELECT 'component', begun || component FROM components ORDER BY 1, 2";
+    history->audit.batch_notes = batch_notes;
+    assert_int_equal(audit_sql(&history->audit, query, NULL, filter, NULL), 0);
+    return history_take(history);
+}
+
+static void expect_same_prepared_tables(struct history *history, const struct audit_filter *filter)
+{
+    CLEANUP_FREE char *at_once = all_tables_of(history, filter, 0);
+    CLEANUP_FREE char *prepared = all_tables_of(history, filter, notes_for_few_batches(history));
+    assert_string_equal(at_once, prepared);
+}
+
 static bool take_time(void *at_us, const struct journal_entry *entry)
 {
     *(int64_t *)at_us = entry->at_us;
@@ -152,6 +175,8 @@ static void expect_same_rows(const char *pattern)
                         &(struct audit_filter){.since_us = middle_us, .until_us = middle_us + 30 * US_PER_S});
     expect_same_events(&history);
     expect_same_tables(&history);
+    expect_same_prepared_tables(&history, &(struct audit_filter){0});
+    expect_same_prepared_tables(&history, &(struct audit_filter){.since_us = middle_us});
     history_teardown(&history);
 }
 

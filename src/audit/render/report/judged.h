@@ -2,7 +2,7 @@
  *
  * The judged history of one filter, read on first use. A table reads it in batches of workloads. But if
  * several tables of a query need a short one, SQL sets audit->shared, so that it is judged only once, as a
- * whole. */
+ * whole. If they need a long one, it prepares their rows instead; see exports_prepare(). */
 #pragma once
 
 #include "audit/join/hooks.h"
@@ -18,6 +18,14 @@ struct judged {
     struct hook_attempts hooks; /* if has_hooks: those that the table `events` has found */
     bool has_hooks;
     const struct notes *notes; /* only those that the filter selects; see judged_read_notes() */
+};
+
+struct prepared {
+    struct prepared_table *tables;
+    size_t count;
+    struct releases releases; /* if has_releases: for the table `operations` */
+    bool has_releases;
+    bool has_events; /* of any workload */
 };
 
 /* The one that the command shares, or else `own`. */
