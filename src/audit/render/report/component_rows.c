@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The table `components`: one row for each outage of a GitLabCore's component. schema/README.md defines
+ * its columns. */
 #include "audit/render/report/component_rows.h"
 
 #include "audit/join/components.h"

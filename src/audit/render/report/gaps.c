@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Tells on stderr which times a report lacks, so that an empty table is not read as a quiet week. */
+ * Tells on stderr which times a report lacks, so that an empty table is not read as a quiet week.
+ *
+ * Example: "StatefulSets were not recorded between 02:00 and 08:00, because the recorder was suspended". */
 #include "audit/render/report/gaps.h"
 
 #include "audit/load/record.h"

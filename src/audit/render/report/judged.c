@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the judged history on first use, so that several tables can share it.
+ *
+ * Example: a query joins outages with incidents. The first of the two tables judges the history, and the
+ * second finds it here. */
 #include "audit/render/report/judged.h"
 
 #include "audit/join/outages.h"

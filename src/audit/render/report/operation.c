@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What `show` and `timeline` share: the parts of one operation, and its summary as text. */
+ * What `show` and `timeline` share: the parts of one operation, and its summary as text.
+ *
+ * A story is what one journal has about the operation. For example, a rollout that a second leader
+ * finished has two stories, which share one time axis. */
 #include "audit/join/outages.h"
 #include "audit/judge/operations.h"
 #include "audit/render/report/operation_part.h"
@@ -90,9 +93,9 @@ int stories_read(struct audit *audit, const struct releases *releases, struct pa
                                   .until_us = ended_us ? ended_us + SAME_RECONCILE_US : 0};
     if (operation->eviction_count > 0)
         r = add_switchovers(audit, &during, &ret->operation, err);
-    return r < 0 || operation->is_edit || operation->observed.is_found
-               ? r
-               : operations_each_judged(audit, releases, &during, false, keep_edit, ret, err);
+    if (r < 0 || operation->is_edit || operation->observed.is_found)
+        return r;
+    return operations_each_judged(audit, releases, &during, false, keep_edit, ret, err);
 }
 
 void stories_done(struct stories *stories)
@@ -120,9 +123,9 @@ static void add_eviction(struct buf *out, const struct eviction *eviction)
         story_add_field(out, "eviction", "%s: its beforeUpdate hook has no result", eviction->pod);
         return;
     }
-    const char *end = !eviction->result                                     ? ""
-                      : str_equal(eviction->result, HISTORY_RESULT_EVICTED) ? "; evicted"
-                                                                            : "; called off";
+    const char *end = "";
+    if (eviction->result)
+        end = str_equal(eviction->result, HISTORY_RESULT_EVICTED) ? "; evicted" : "; called off";
     story_add_field(out, "eviction", "%s: waited %s for its beforeUpdate hook, which %s%s", eviction->pod,
                     phrase_duration(MAX(eviction->waited_us, 0), BOUND_EXACT).text, eviction->hook_result,
                     end);

@@ -1,4 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the story of an operation in one journal: its entries, grouped by the step or wait that they
+ * belong to, and placed on a time axis.
+ *
+ * The axis uses each run's monotonic clock, so that a jump of the wall clock cannot reverse two entries.
+ * For example, an entry 5 seconds into a run that began at 12:00:00 stands at 12:00:05, whatever its own
+ * timestamp says. */
 #include "audit/render/report/operation_part.h"
 
 #include "journal/history.h"

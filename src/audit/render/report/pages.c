@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Prints a long `list` page by page, so that its first rows appear before all of the history is judged.
+ *
+ * Example: `list | head` judges only the newest 100 operations, prints them, and stops when the pipe
+ * closes. */
 #include "audit/render/report/pages.h"
 
 #include "audit/judge/judge.h"

@@ -317,9 +317,10 @@ static void fill_summary(const struct audit *audit, const struct whole_operation
     cells[OP_USER] = cells[OP_LAST_USER] = cell_text(operation->user);
     if (has_outage)
         row->outage = phrase_duration(operation->outage_us, operation->outage_bound);
-    bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_us == 0 &&
+    bool is_none = operation->notes.outage_count == 0 && operation->outage_us == 0 &&
                    operation->outage_bound == BOUND_EXACT;
-    cells[OP_OUTAGE_TEXT] = cell_text(is_none ? "none" : has_outage ? row->outage.text : NULL);
+    const char *outage = is_none ? "none" : row->outage.text;
+    cells[OP_OUTAGE_TEXT] = cell_text(has_outage ? outage : NULL);
 }
 
 static void fill_short(const struct audit *audit, const struct whole_operation *operation,

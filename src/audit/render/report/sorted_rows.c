@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Sorts more rows than fit into memory, by a merge sort.
+ *
+ * Each row is packed into bytes. When those reach the limit, they are sorted and written to a temporary
+ * file, which is called a run. Printing then takes the earliest row among the runs and the memory, again
+ * and again. For example, 35 MB of rows with a limit of 10 MB make three runs, and 5 MB stay in memory. */
 #include "audit/render/report/sorted_rows.h"
 
 #include "env/scratch.h"
@@ -50,6 +56,7 @@ static FILE *open_unlinked(void)
     return file;
 }
 
+/* If no file can be written, all rows stay in memory. */
 static void move_to_file(struct sorted_rows *rows)
 {
     SORT(rows->items, rows->count, compare_rows);
@@ -70,6 +77,13 @@ static void move_to_file(struct sorted_rows *rows)
     rows->memory_bytes = 0;
 }
 
+static enum cell_type type_of(const struct sheet_cell *cell)
+{
+    if (!cell->is_set)
+        return CELL_NULL;
+    return cell->text ? CELL_TEXT : CELL_NUMBER;
+}
+
 void sorted_rows_add(struct sorted_rows *rows, struct row_order order, const struct sheet_cell *cells)
 {
     if (rows->until_us && order.at_us >= rows->until_us)
@@ -79,7 +93,7 @@ void sorted_rows_add(struct sorted_rows *rows, struct row_order order, const str
         buf_add(&bytes, order.names[i], strlen(order.names[i]) + 1);
     EACH (cell, cells, rows->sheet->count) {
         PRE(!cell->bytes);
-        enum cell_type type = !cell->is_set ? CELL_NULL : cell->text ? CELL_TEXT : CELL_NUMBER;
+        enum cell_type type = type_of(cell);
         buf_add_char(&bytes, (char)((int)type + CELL_TYPES * (int)cell->tone));
         if (type == CELL_TEXT)
             buf_add(&bytes, cell->text, strlen(cell->text) + 1);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `tail`: entries as they come. The cursor is what `verify --head` takes too, ID:SEQ:HASH, a line a journal:
- * so a journal that went back or forked under a cursor is noticed. */
+ * `tail`: prints entries as they come. A cursor says where to go on after a restart. It has one line for
+ * each journal, ID:SEQ:HASH, as `verify --head` takes it.
+ *
+ * Example: the cursor is at entry 500, and the journal is then restored from a backup that ends at 400.
+ * `tail` refuses to go on, because it would skip the new entries 401 to 500. */
 #include "audit/join/joins.h"
 #include "audit/load/filter_values.h"
 #include "audit/load/match.h"
@@ -74,7 +77,9 @@ static int read_cursor(struct tail *tail, const char *text, struct error **err)
                 return r;
             tail->after_seqs[i] = head.seq;
         }
-        text += length + (text[length] == '\n');
+        text += length;
+        if (*text == '\n')
+            text++;
     }
     return 0;
 }

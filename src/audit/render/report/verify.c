@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `verify` and `backup`. */
+ * The commands `verify` and `backup`. The journal's own code does the work, and this file prints the
+ * result.
+ *
+ * Example: an intact journal gets the lines "intact:", "checked:" and "head:". A damaged one gets
+ * "BROKEN:", and a line "wrong:" for each finding. */
 #include "audit/audit.h"
 #include "base/hex.h"
 #include "cli/escape.h"

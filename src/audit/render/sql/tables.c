@@ -1,4 +1,7 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The temporary SQLite database of `sql`. It has one table for each export, which is filled by running
+ * that export with a sheet that inserts its rows. So a query sees just what the exports print. */
 #include "audit/render/sql/tables.h"
 
 #include "audit/load/batches.h"
@@ -99,7 +102,7 @@ static int fill_table(struct audit *audit, sqlite3 *db, const struct audit_expor
         const struct sheet_column *column = &export->sheet->columns[i];
         if (!(column->where & IN_DATA))
             continue;
-        bool is_wanted = columns >> i & 1;
+        bool is_wanted = (columns & UINT64_C(1) << i) != 0;
         buf_addf(&values, "%s%s", values.length ? ", " : "", is_wanted ? "?" : "NULL");
         if (is_wanted)
             insert.parameters[insert.count++] = (struct parameter){i, column->type, BUF_INIT(SIZE_MAX)};
