@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Compares each version of a StatefulSet with its baseline. */
+ * Compares each version of a StatefulSet with its baseline.
+ *
+ * The baseline is what the recorder last knew of it. Each difference becomes a record, which waits for the
+ * journal (records.c). For example, one `helm upgrade` changes the replicas and the image. That adds a
+ * record of the kind `scale` at once. The change of the template is kept until its ControllerRevision
+ * appears, and then becomes a rollout (revisions.c). */
 #include "recorder/internal.h"
 
 #include "kube/object.h"
@@ -89,15 +94,18 @@ static void compare_settings(const struct version *version, const struct change 
     set->baseline_seq = 0;
 }
 
-/* As after a resize. */
+/* Whether a new StatefulSet finds pods that it did not create, as after a resize. */
 static bool takes_over_pods(const struct version *version)
 {
     const struct set_group *group = version->group;
     EACH (slot, group->pods, group->pod_count) {
         const struct cached_pod *pod = slot->cached;
-        bool is_doomed = pod->deleting || (pod->owner_uid && str_equal(pod->owner_uid, version->set->uid));
-        if (!is_doomed &&
-            (!str_equal(pod->owner_uid, group->set->uid) || pod->created_us < version->set->created_us))
+        bool is_of_predecessor = pod->owner_uid && str_equal(pod->owner_uid, version->set->uid);
+        if (pod->deleting || is_of_predecessor) /* it is about to go */
+            continue;
+        bool is_own_new_pod =
+            str_equal(pod->owner_uid, group->set->uid) && pod->created_us >= version->set->created_us;
+        if (!is_own_new_pod)
             return true;
     }
     return version->set->is_orphaning;
@@ -171,14 +179,22 @@ static void take_late_cause(const struct version *version, const cJSON *object)
     add_edit(version, HISTORY_KIND_SETTINGS, detail);
 }
 
+/* The cache has this very version, and could read it. group may be NULL. */
+static bool is_cached(const struct set_group *group, const cJSON *object)
+{
+    const struct cached_set *cached = group ? group->set : NULL;
+    if (!cached || !cached->uid || cached->generation < 1)
+        return false;
+    return str_equal(cached->version, kube_object_version(object));
+}
+
 void edits_observe(struct controller *controller, const cJSON *object, bool is_next)
 {
     struct recorder *recorder = (struct recorder *)controller;
     const char *namespace = kube_object_namespace(object), *name = kube_object_name(object);
     const struct set_group *group =
         namespace && name ? cache_find_group(controller->store, namespace, name) : NULL;
-    if (!group || !group->set || !group->set->uid || group->set->generation < 1 ||
-        !str_equal(group->set->version, kube_object_version(object)))
+    if (!is_cached(group, object))
         return;
     struct recorded_set *set = recorded_need(recorder, namespace, name);
     const struct version version = {recorder, set, group, !is_next && !set->observer.generation};

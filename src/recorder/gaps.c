@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Notes the times in which StatefulSets were not watched. A watch that resumed after one would deliver old
- * events as if they were new, so everything is listed again. */
+ * events as if they were new, so everything is listed again.
+ *
+ * Example: a laptop sleeps from 22:00 to 08:00. At the next tick the clock has jumped, so a gap from 22:00
+ * is noted. Once the new lists are complete, a second note gives it its end. */
 #include "recorder/internal.h"
 
 #include "journal/write/notes.h"
@@ -34,6 +37,29 @@ static void note_gap(const struct recorder *recorder, int64_t until_us)
                    "%s; the history has a gap from %s", until_us ? "recording again" : cause, since);
 }
 
+static void begin_gap(struct recorder *recorder, bool was_suspended)
+{
+    struct controller *controller = &recorder->controller;
+    /* A connection that goes silent fails only minutes later. */
+    if (!was_suspended)
+        recorder->watched_us = recorder->heard_us;
+    if (!recorder->gap_reason)
+        recorder->gap_reason = was_suspended ? HISTORY_REASON_SUSPENDED : HISTORY_REASON_DISCONNECTED;
+    for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next)
+        tracked->unseen_us = tracked->unseen_us ?: recorder->watched_us;
+    if (recorder->is_started && (was_suspended || controller_has_listed(controller)))
+        controller_relist(controller);
+}
+
+/* It does nothing if there is no gap. */
+static void end_gap(struct recorder *recorder)
+{
+    if (recorder->gap_since_us)
+        note_gap(recorder, MAX(recorder->fresh_us, recorder->gap_since_us));
+    recorder->gap_reason = NULL;
+    recorder->gap_since_us = 0;
+}
+
 void gaps_check(struct recorder *recorder)
 {
     struct controller *controller = &recorder->controller;
@@ -41,29 +67,23 @@ void gaps_check(struct recorder *recorder)
     bool was_suspended = gaps_was_suspended(controller);
     recorder->tick_boot_us = env_boot_us(controller->env);
     recorder->tick_us = now_us;
-    if (was_suspended || (!recorder->gap_reason && now_us - recorder->watched_us > GAP_US)) {
-        /* A connection that goes silent fails only minutes later. */
-        if (!was_suspended)
-            recorder->watched_us = recorder->heard_us;
-        if (!recorder->gap_reason)
-            recorder->gap_reason = was_suspended ? HISTORY_REASON_SUSPENDED : HISTORY_REASON_DISCONNECTED;
-        for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next)
-            tracked->unseen_us = tracked->unseen_us ?: recorder->watched_us;
-        if (recorder->is_started && (was_suspended || controller_has_listed(controller)))
-            controller_relist(controller);
-    }
+    bool has_lost_watches = !recorder->gap_reason && now_us - recorder->watched_us > GAP_US;
+    if (was_suspended || has_lost_watches)
+        begin_gap(recorder, was_suspended);
+    /* A standby notes it only once it leads. */
     if (recorder->gap_reason && !recorder->gap_since_us && tracking_may_record(controller)) {
         recorder->gap_since_us = MAX(recorder->watched_us, manager_last_leader_us(controller->manager));
         note_gap(recorder, 0);
     }
     const char *why = NULL;
-    recorder->fresh_us = controller_is_fresh(controller, &why) ? recorder->fresh_us ?: now_us : 0;
-    if (!recorder->fresh_us || controller_watch_trouble(controller))
+    if (!controller_is_fresh(controller, &why)) {
+        recorder->fresh_us = 0;
         return;
-    if (recorder->gap_since_us)
-        note_gap(recorder, MAX(recorder->fresh_us, recorder->gap_since_us));
-    recorder->gap_reason = NULL;
-    recorder->gap_since_us = 0;
+    }
+    recorder->fresh_us = recorder->fresh_us ?: now_us;
+    if (controller_watch_trouble(controller))
+        return;
+    end_gap(recorder);
     recorder->watched_us = now_us;
     recorder->heard_us = now_us - (recorder->tick_boot_us - controller_heard_boot_us(controller));
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Only an Event of the StatefulSet says why Kubernetes cannot create a pod. */
+ * Finds out why a StatefulSet lacks its next pod. Only an Event of the StatefulSet says that, so its
+ * Events are listed once the pod is five seconds overdue, and then ever less often.
+ *
+ * Example: db-2 does not appear, and a FailedCreate Event says "exceeded quota". That is noted as the
+ * trouble ExceededQuota of db-2. */
 #include "recorder/internal.h"
 
 #include "control/trouble.h"

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Reads from the pods what the StatefulSet controller is doing. */
+ * Reads from the pods what the StatefulSet controller is doing: whether a scale or a rollout has completed
+ * or is held back, and whether a deleted pod was deleted for an update.
+ *
+ * Example: db has 3 replicas and the partition 2. Once db-2 is Ready on the new revision, the rollout
+ * waits for its partition. When all three are, it has completed. */
 #include "recorder/internal.h"
 
 #include <utlist.h>
@@ -21,7 +25,8 @@ static struct counts count_from(const struct recorded_set *set, const struct set
             !outage_pod_is_up(pod))
             continue;
         counts.up++;
-        counts.updated += str_equal(pod->revision, set->update_revision);
+        if (str_equal(pod->revision, set->update_revision))
+            counts.updated++;
         counts.ready_us = MAX(counts.ready_us, pod->ready_changed_us);
     }
     return counts;
@@ -82,12 +87,15 @@ void progress_find_outages(struct recorder *recorder, const struct recorded_set 
     struct outages *outages = &tracking_find(&recorder->controller, group->key)->outages;
     const struct neoset_spec *spec = &group->set->spec;
     int64_t now_us = observer_now_us(recorder->controller.manager);
-    for (int ordinal = spec->start; !group->set->deleting && spec_has_ordinal(spec, ordinal); ordinal++) {
+    if (group->set->deleting)
+        return;
+    for (int ordinal = spec->start; spec_has_ordinal(spec, ordinal); ordinal++) {
         const struct cached_pod *pod = cache_find_pod(group, ordinal);
-        bool was_updated = pod && set->shows_rollout && !record_running(set, "scale") &&
-                           str_equal(pod->revision, set->update_revision);
-        if (outage_pod_is_up(pod) || outages_find(outages, ordinal) ||
-            (ordinal - spec->start >= set->served && !was_updated))
+        /* A member that never served is only starting. A pod that a rollout has replaced had served. */
+        bool is_in_rollout = set->shows_rollout && !record_running(set, "scale");
+        bool was_updated = is_in_rollout && pod && str_equal(pod->revision, set->update_revision);
+        bool had_served = ordinal - spec->start < set->served || was_updated;
+        if (!had_served || outage_pod_is_up(pod) || outages_find(outages, ordinal))
             continue;
         struct outage *outage =
             outages_begin(outages, ordinal, pod ? pod->created_us : now_us, OUTAGE_AT_LEAST, now_us);
@@ -102,8 +110,9 @@ static bool is_rolling_update(const struct recorded_set *set, const struct set_g
 {
     const struct neoset_spec *spec = &group->set->spec;
     int position = outage->ordinal - spec->start;
-    if (position < spec->partition || !outage->revision_hash ||
-        outage->revision_hash == text_hash64(set->update_revision ?: ""))
+    bool was_outdated =
+        outage->revision_hash && outage->revision_hash != text_hash64(set->update_revision ?: "");
+    if (position < spec->partition || !was_outdated)
         return false;
     int pending_above = spec->replicas - position - 1 - count_from(set, group, outage->ordinal + 1).updated;
     return pending_above < spec->max_unavailable &&

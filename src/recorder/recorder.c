@@ -1,4 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The reconciler that records StatefulSets. It writes nothing to them, and only notes what Kubernetes
+ * does. README.md has the whole picture.
+ *
+ * Example: a user changes the image. edits.c sees the edit at once. A reconcile then finds the new
+ * revision and begins a rollout (revisions.c), notes each pod's outage, and ends the rollout when all pods
+ * are updated (progress.c). */
 #include "recorder/internal.h"
 
 #include "control/manager/metrics.h"
@@ -15,6 +22,8 @@
 #define FIRST_RESPONSE_US (10 * US_PER_S)
 /* Longer than a failover. */
 #define STANDBY_KEEPS_US (120 * US_PER_S)
+
+/* --- one StatefulSet ------------------------------------------------------------------------------------ */
 
 /* A record that ended before this time is left to another leader's journal, if there was such a leader. */
 static int64_t journaled_elsewhere_us(const struct controller *controller, const struct recorded_set *set)
@@ -127,7 +136,9 @@ static void find_orphaning(const struct controller *controller, const struct rec
                            const struct set_group *group)
 {
     struct tracked_set *tracked = tracking_find(controller, group->key);
-    if (!tracked || !set->is_behind || (group->set && str_equal(tracked->uid, group->set->uid)))
+    if (!tracked || !set->is_behind)
+        return;
+    if (group->set && str_equal(tracked->uid, group->set->uid)) /* it was not deleted */
         return;
     EACH (slot, group->pods, group->pod_count) {
         const struct cached_pod *pod = slot->cached;
@@ -180,6 +191,8 @@ static void group_dropped(void *context, struct set_group *group)
         loop_wake(controller->loop, group->key);
 }
 
+/* --- the whole recorder --------------------------------------------------------------------------------- */
+
 /* For --once: what keeps the recorder from its work, or NULL. */
 static const char *find_trouble(void *context)
 {
@@ -193,7 +206,8 @@ static const char *find_trouble(void *context)
     bool is_unanswered = !controller->watched[WATCHED_SETS].listed &&
                          controller->store->set_count + controller->store->pod_count == 0 &&
                          recorder->tick_boot_us - recorder->start_boot_us >= FIRST_RESPONSE_US;
-    return controller_watch_trouble(controller) ?: is_unanswered ? "the API server does not respond" : NULL;
+    const char *silence = is_unanswered ? "the API server does not respond" : NULL;
+    return controller_watch_trouble(controller) ?: silence;
 }
 
 static void tick(void *context)

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Operations wait here for the journal. A standby collects them too, and writes what its predecessor missed.
- */
+ * A record is an operation of a StatefulSet that waits for the journal. A leader writes its begin entry at
+ * the next reconcile, and its end entry when it has an outcome.
+ *
+ * A standby collects records too, and writes what its predecessor missed. For example, a rollout completes
+ * ten seconds after the leader has died. The standby still has its record when it takes over, and writes
+ * it with its true end. */
 #include "recorder/internal.h"
 
 #include "neoset/model/observed/waits.h"
@@ -87,9 +91,10 @@ void records_trim(struct recorder *recorder, struct recorded_set *set, int64_t b
     struct record *record = NULL, *next = NULL;
     DL_COUNT(set->records, record, count);
     DL_FOREACH_SAFE (set->records, record, next) {
-        bool is_known =
-            had_other_leader && (record->predates_run || (record->outcome && record->ended_us < before_us));
-        bool is_excess = count-- > RECORDS_MAX && record->outcome;
+        bool has_ended_earlier = record->outcome && record->ended_us < before_us;
+        bool is_known = had_other_leader && (record->predates_run || has_ended_earlier);
+        bool is_excess = count > RECORDS_MAX && record->outcome;
+        count--; /* now those after this one */
         if ((is_known || is_excess) && !is_open(recorder->controller.journal, set, record))
             record_free(set, record);
     }
@@ -163,6 +168,7 @@ static void append_late_end(struct journal *journal, int64_t operation, const st
                                                     .detail = text});
 }
 
+/* Writes a rollout for each revision up to the number `last` that the journal lacks. */
 static void write_found(struct recorder *recorder, struct recorded_set *set, int64_t last)
 {
     struct journal *journal = recorder->controller.journal;

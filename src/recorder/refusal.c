@@ -1,4 +1,9 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reduces the message of a FailedCreate Event to a known phrase, because the rest of it can quote
+ * anything.
+ *
+ * Example: 'pods "db-2" is forbidden: exceeded quota: compute, ...' becomes "exceeded quota". */
 #include "recorder/refusal.h"
 
 #include "base/alloc.h"

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The table of StatefulSets. Nothing can be stored on them, so their baselines are notes in the journal. */
+ * The table of StatefulSets. Nothing can be stored on them, so their baselines are notes in the journal.
+ *
+ * A baseline is what the recorder knows of a StatefulSet: its UID, settings and revisions. For example, a
+ * recorder restarts, reads the baseline "3 replicas", and then lists 5. So it records a scale that it did
+ * not see. */
 #include "recorder/internal.h"
 
 #include "journal/write/carry.h"

@@ -1,4 +1,11 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reduces the StatefulSets, pods and Events of the first lists to times, counts and fixed reasons, and
+ * sorts them by member and pod.
+ *
+ * A pod that exists has its status. A deleted pod is known only by its Events, which have its UID. For
+ * example, "Stopping container db" with the UID A at 100 and "Scheduled" with the UID B at 110 give the
+ * member db-0 two pods, A and then B. */
 #include "recorder/past/evidence.h"
 
 #include "base/redact.h"
@@ -14,6 +21,7 @@
 
 /* So that a count times a period cannot overflow. */
 enum { COUNT_MAX = 1000000, SECONDS_MAX = 86400 };
+enum { NAME_BYTES_MAX = 253 };
 enum { PODS_MAX = 64, EVENTS_MAX = 64, CONTAINERS_MAX = 64 };
 
 static int64_t time_of(const cJSON *object, const char *key)
@@ -135,8 +143,8 @@ void evidence_add_pod(struct evidence *evidence, const cJSON *object)
     const char *name = kube_object_name(object), *uid = kube_object_uid(object);
     size_t length = 0;
     int ordinal = 0;
-    if (!name || !uid || !str_equal(json_str(kube_object_controller(object), "kind"), "StatefulSet") ||
-        !kube_split_ordinal(name, &length, &ordinal))
+    bool is_of_statefulset = str_equal(json_str(kube_object_controller(object), "kind"), "StatefulSet");
+    if (!is_of_statefulset || !name || !uid || !kube_split_ordinal(name, &length, &ordinal))
         return;
     struct past_set *set = find_set(evidence, kube_object_namespace(object), name, length, true);
     struct past_pod *pod = need_pod(evidence, need_member(evidence, set, name, ordinal), uid);
@@ -217,7 +225,7 @@ static void add_event(struct past_events *events, struct past_event event)
 {
     /* The scheduler has its own limit. */
     events->sent += str_equal(event.reason, "Unschedulable") ? 0 : event.count;
-    if (events->count == EVENTS_MAX)
+    if (events->count == EVENTS_MAX) /* one is dropped, so the pod counts as muted */
         events->sent += EVIDENCE_BURST;
     else if (event.kind != PAST_OTHER)
         APPEND(events->items, events->count, event);
@@ -231,7 +239,7 @@ static void add_event_of_set(struct evidence *evidence, struct past_set *set, co
     const char *mention = strstr(facts->message, "Pod ");
     if (mention && !facts->is_combined && event.kind != PAST_OTHER) {
         mention += strlen("Pod ");
-        CLEANUP_FREE char *pod = xstrndup(mention, MIN(strcspn(mention, " "), 253));
+        CLEANUP_FREE char *pod = xstrndup(mention, MIN(strcspn(mention, " "), NAME_BYTES_MAX));
         event.target = arena_copy_text(&evidence->arena, pod);
         /* A pod that could never be created has no other trace. */
         size_t length = 0;
@@ -253,11 +261,12 @@ static void take_image(struct past_pod *pod, const char *message)
         return;
     start += strlen("image \"");
     CLEANUP_FREE char *image = xstrndup(start, strcspn(start, "\""));
-    size_t i = 0;
-    while (i + 1 < ARRAY_SIZE(pod->pulled_hashes) && pod->pulled_hashes[i] &&
-           pod->pulled_hashes[i] != text_hash64(image))
-        i++;
-    pod->pulled_hashes[i] = text_hash64(image);
+    /* It takes its own place again, or the first free one, or else the last. */
+    uint64_t hash = text_hash64(image), *place = pod->pulled_hashes;
+    const uint64_t *last = &pod->pulled_hashes[ARRAY_SIZE(pod->pulled_hashes) - 1];
+    while (place < last && *place && *place != hash)
+        place++;
+    *place = hash;
 }
 
 bool evidence_fits_template(const struct past_pod *pod, const cJSON *template)
@@ -288,8 +297,8 @@ static void add_event_of_pod(struct evidence *evidence, struct past_pod *pod, co
         take_image(pod, facts->message);
     if (!pod->node && str_equal(json_str(object, "source", "component"), "kubelet")) {
         const char *node = json_str(object, "source", "host") ?: "";
-        bool is_name =
-            *node && strlen(node) <= 253 && !node[strspn(node, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
+        bool is_name = *node && strlen(node) <= NAME_BYTES_MAX &&
+                       !node[strspn(node, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
         pod->node = is_name ? arena_copy_text(&evidence->arena, node) : NULL;
     }
 }
@@ -328,6 +337,8 @@ void evidence_add_event(struct evidence *evidence, const cJSON *event)
     else if (set)
         add_event_of_set(evidence, set, event, &facts);
 }
+
+/* --- reading the evidence ------------------------------------------------------------------------------- */
 
 bool past_pod_is_muted(const struct past_pod *pod)
 {
@@ -389,9 +400,12 @@ void evidence_order_pods(const struct evidence *evidence, struct past_member *me
     if (member->pod_count == 0)
         return;
     SORT(member->pods, member->pod_count, by_birth);
-    EACH_MUTABLE (pod, member->pods, member->pod_count)
-        pod->has_birth |= (pod > member->pods && birth_order_us(pod)) ||
-                          (pod->exists && pod->since_us >= evidence->events_us);
+    /* If the Events reach back to an earlier pod, or to the pod's creation, they cover its whole life. */
+    EACH_MUTABLE (pod, member->pods, member->pod_count) {
+        bool follows_other = pod > member->pods && birth_order_us(pod);
+        bool is_younger_than_events = pod->exists && pod->since_us >= evidence->events_us;
+        pod->has_birth |= follows_other || is_younger_than_events;
+    }
     EACH (taint, member->taints.items, member->taints.count) {
         assign_taint(member, *taint, taint->first_us);
         if (taint->last_us > taint->first_us)

@@ -1,4 +1,10 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the Events of failed readiness probes.
+ *
+ * Example: a probe runs every 10 seconds, and its container started 10 minutes before the last of 4
+ * failures. Four failures cannot fill that time, so the probe had succeeded: the pod was Ready, and then
+ * went down. */
 #include "recorder/past/probes.h"
 
 #include "kube/pod.h"
