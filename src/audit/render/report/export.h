@@ -23,10 +23,15 @@ int audit_export_phases(struct audit *audit, const struct audit_filter *filter, 
 int audit_export_components(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_members(struct audit *audit, const struct audit_filter *filter, struct error **err);
 
-/* Judges each batch of a long history once, and makes the rows of all wanted exports from it. is_wanted has
- * an item for each of audit_exports. The filter must have no object and no limit. While audit->prepared
+struct wanted_sheets {
+    const struct audit_sheet **items;
+    size_t count;
+};
+
+/* Judges each batch of a long history once, and makes the rows of all wanted exports from it.
+ * The filter must have no object and no limit. While audit->prepared
  * points to the result, each export with this filter takes its rows from there, once. Call prepared_done() in
  * any case. */
-int exports_prepare(struct audit *audit, const struct audit_filter *filter, const bool *is_wanted,
+int exports_prepare(struct audit *audit, const struct audit_filter *filter, struct wanted_sheets wanted,
                     struct prepared *ret, struct error **err);
 void prepared_done(struct prepared *prepared);

@@ -132,21 +132,18 @@ int tables_fill(struct audit *audit, sqlite3 *db, const struct audit_filter *fil
                 struct error **err)
 {
     int r = sqlite3_exec(db, "BEGIN", NULL, NULL, NULL) == SQLITE_OK ? 0 : tables_fail(db, err);
-    CLEANUP_FREE bool *needs_judging = xcalloc(audit_export_count, sizeof *needs_judging);
-    size_t count = 0;
-    for (size_t i = 0; i < audit_export_count; i++) {
-        needs_judging[i] = columns[i] && audit_exports[i].reads_incidents;
-        if (needs_judging[i])
-            count++;
-    }
+    struct wanted_sheets to_judge = {0};
+    for (size_t i = 0; i < audit_export_count; i++)
+        if (columns[i] && audit_exports[i].reads_incidents)
+            APPEND(to_judge.items, to_judge.count, audit_exports[i].sheet);
     /* Several tables share one judging: of a short history as a whole, or of each batch of a long one. */
     struct judged history = {0};
     struct prepared prepared = {0};
     bool is_long = !audit_filter_has_objects(filter) && batches_are_needed(audit);
-    if (count > 1 && !is_long) {
+    if (to_judge.count > 1 && !is_long) {
         audit->shared = &history;
-    } else if (r == 0 && count > 1 && !filter->limit) {
-        r = exports_prepare(audit, filter, needs_judging, &prepared, err);
+    } else if (r == 0 && to_judge.count > 1 && !filter->limit) {
+        r = exports_prepare(audit, filter, to_judge, &prepared, err);
         audit->prepared = &prepared;
     }
     for (size_t i = 0; r == 0 && i < audit_export_count; i++)
@@ -156,6 +153,7 @@ int tables_fill(struct audit *audit, sqlite3 *db, const struct audit_filter *fil
     audit->prepared = NULL;
     judged_done(&history);
     prepared_done(&prepared);
+    free(to_judge.items);
     return r < 0 || sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) == SQLITE_OK ? r : tables_fail(db, err);
 }
 
