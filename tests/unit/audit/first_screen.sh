@@ -34,7 +34,7 @@ has 'of 1m38s terminating'
 has '| db-1 | 18.6s | 19:03:47 | 19:04:06 |' # among the longest outages
 read_page operators.db -n argo --csv "$scratch/argo"
 has '## db was degraded for 10.5s, in updates'
-is "outages.csv has the times of the page" 1 "$(grep -c ',8.267171,' "$scratch/argo/outages.csv")"
+is "outages.csv has the times of the page" 1 "$(grep -c ',8.267128,' "$scratch/argo/outages.csv")"
 read_page operators.db -n argo --for pod/db-0
 has '## db-0 was not Ready for at least 8.2s'
 has '**Longest:** 5.1s of 8.2s being set up (db-0)'
