@@ -15,7 +15,14 @@ static cJSON *parse(const char *text)
     return template;
 }
 
-enum counted { EVERY_PVC, ONLY_CLAIM_TEMPLATES };
+/* Which mounts of the old template count. A template is refused if it loses the data by any of these. */
+enum counted {
+    /* All pods share a PVC that the template names, as for backups. Keeping it keeps no pod's own data. */
+    ONLY_CLAIM_TEMPLATES,
+    /* A container that only reads the data is not the database, even if it is listed first. */
+    ONLY_WRITABLE,
+    EVERY_PVC,
+};
 
 /* "the claim template data" or "the PVC orders", or NULL if the volume does not count. The caller frees it.
  */
@@ -63,6 +70,8 @@ static char *find_dropped(const struct cached_set *set, const cJSON *old, const 
         const char *name = json_str(container, "name");
         EACH (use, uses, ARRAY_SIZE(uses)) {
             JSON_EACH (mount, json_get(container, use->list)) {
+                if (counted == ONLY_WRITABLE && json_bool_or(mount, "readOnly", false))
+                    continue;
                 const char *volume = json_str(mount, "name");
                 CLEANUP_FREE char *data = name && volume ? name_data(set, old, volume, counted) : NULL;
                 if (!data)
@@ -84,7 +93,6 @@ static char *find_dropped(const struct cached_set *set, const cJSON *old, const 
 char *dropped_data_describe(const struct cached_set *set, const char *from, const char *to)
 {
     CLEANUP_JSON cJSON *old = parse(from), *new = parse(to);
-    /* All pods share a PVC that the template names, as for backups. Keeping it does not keep a pod's own
-     * data. */
-    return find_dropped(set, old, new, ONLY_CLAIM_TEMPLATES) ?: find_dropped(set, old, new, EVERY_PVC);
+    return find_dropped(set, old, new, ONLY_CLAIM_TEMPLATES)
+               ?: find_dropped(set, old, new, ONLY_WRITABLE) ?: find_dropped(set, old, new, EVERY_PVC);
 }

@@ -7,8 +7,8 @@
 
 #include "neoset/model/cache/object.h"
 
-/* The database is taken to be the first container of `from` that mounts a PVC. If it keeps none of those
- * mounts in `to`, returns a sentence without a full stop that says so, which the caller frees. The same goes
- * for the first container that mounts a claim template, and the mounts of claim templates. Otherwise returns
- * NULL. Both templates are the set's, as compact JSON. */
+/* The database is taken to be the first container of `from` that mounts a PVC, that mounts a claim template,
+ * or that can write to a PVC. If one of these keeps none of those mounts in `to`, returns a sentence without
+ * a full stop that says so, which the caller frees. Otherwise returns NULL. Both templates are the set's, as
+ * compact JSON. */
 char *dropped_data_describe(const struct cached_set *set, const char *from, const char *to);
