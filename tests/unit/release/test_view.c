@@ -23,6 +23,10 @@
 #define STATIC "'type':'Static','version':'9.10.1'"
 #define NEWER "'version':'9.10.1','upgradeVersions':['10.0.1','9.11.2','9.10.3']"
 #define HELD "'targetVersion':'9.10.1','upgrade':{'version':'9.11.1','stage':'PreMigrations'}"
+#define REVERTED_IN(stage)                                                                                   \
+    NEWER ",'phase':'Upgrading','targetVersion':'9.11.1','upgrade':{'version':'9.11.1','stage':'" stage "'}"
+#define MIGRATING CONDITION("Progressing", "True", "RunningPreMigrations")
+#define HOOKS_RUN CONDITION("Initialized", "False", "RunningHooks")
 #define SUSPENSION CONDITION("Progressing", "False", "Suspended")
 #define BY_REFERENCE "'type':'Static','versionRef':{'name':'c','key':'k'}"
 #define CORES "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabcores"
@@ -210,8 +214,14 @@ static void next_is_the_step_that_ends_the_wait(void **)
         {"'type':'Patch','minor':'9.10'", held, ON_HOLD "," DOWNGRADE,
          "{\"type\":\"Static\",\"major\":null,\"minor\":null,\"version\":\"9.11.1\"}"},
         {older, NEWER ",'phase':'Running'", READY "," DOWNGRADE, "{\"version\":\"9.10.1\"}"},
-        {STATIC, NEWER ",'phase':'Upgrading','targetVersion':'9.11.1','upgrade':{'version':'9.11.1'}",
-         CONDITION("Progressing", "True", "UpgradingRails") "," DOWNGRADE, "{\"version\":\"9.11.1\"}"},
+        {STATIC, REVERTED_IN("Sidekiq"), CONDITION("Progressing", "True", "UpgradingRails") "," DOWNGRADE,
+         "{\"version\":\"9.11.1\"}"},
+        {STATIC, REVERTED_IN("PreMigrations"), READY "," MIGRATING "," DOWNGRADE, "{\"version\":\"9.11.1\"}"},
+        /* The controller has not yet decided whether the revert holds the upgrade. */
+        {STATIC, REVERTED_IN("Dependencies"), HOOKS_RUN "," DOWNGRADE, "kubectl describe"},
+        {STATIC, REVERTED_IN("PreMigrations"), HOOKS_RUN "," MIGRATING "," DOWNGRADE, "kubectl describe"},
+        {STATIC, REVERTED_IN("PreMigrations"),
+         READY "," CONDITION("Progressing", "True", "ApplyPending") "," DOWNGRADE, "kubectl describe"},
         {STATIC, NEWER ",'phase':'Upgrading','uncheckedVersion':'9.10.1'",
          CONDITION("Progressing", "False", "BatchedMigrationsUnchecked"),
          "kubectl annotate --overwrite gitlabcore/g -n n "

@@ -5,6 +5,7 @@
 #include "gitlab/release/names.h"
 #include "gitlab/release/plan/conditions.h"
 #include "gitlab/release/plan/spec.h"
+#include "gitlab/release/plan/stage.h"
 #include "gitlab/release/view/view.h"
 #include "kube/object.h"
 #include "kube/status.h"
@@ -30,6 +31,16 @@ static char *select_command(const struct release_view *view, const char *version
                      effect, is_unattended ? ", and turns automatic upgrades off" : "");
 }
 
+/* After a revert, the hooks run before the controller records a hold. Until then the status of a hop that
+ * will be held is that of a revert which came too late, and selecting the hop would start its migrations. */
+static bool is_past_holding(const cJSON *object)
+{
+    if (stage_recorded(object) > STAGE_PRE_MIGRATIONS)
+        return true;
+    return kube_object_condition_is_true(object, INITIALIZED) &&
+           kube_condition_has_reason(object, PROGRESSING, stage_info(STAGE_PRE_MIGRATIONS)->reason);
+}
+
 /* The step that ends a wait for a person's decision about an upgrade, or NULL. */
 static char *decision_command(const struct release_view *view)
 {
@@ -47,6 +58,8 @@ static char *decision_command(const struct release_view *view)
         !kube_condition_has_reason(view->object, UPGRADEABLE, DOWNGRADE_REFUSED))
         return NULL;
     const char *hop = json_str(view->object, "status", "upgrade", "version");
+    if (hop && !is_past_holding(view->object))
+        return NULL;
     return hop ? select_command(view, hop, "selects the upgrade that can no longer be stopped")
                : select_command(view, view->version, "selects the version that is running");
 }
