@@ -192,6 +192,15 @@ describe('the page', () => {
     await screenshot(page, 'suspended-hold-dialog');
   });
 
+  test('keeps a failed migration without a hold in sight too', async (t) => {
+    const conditions = ['Progressing', 'Ready'].map((type) => ({ type, status: 'False', reason: 'Suspended', message: 'Nothing is applied.' }));
+    const status = { ...staging.status, phase: 'Suspended', failedMigration: 'staging-pre', conditions };
+    const { page, dialog } = await open(t, { objects: [{ ...staging, spec: { ...staging.spec, suspend: true }, status }] });
+    await shows(rowOf(page, 'staging'), /Suspended ?Migration failed.* Job staging-pre failed/);
+    await page.click('.upgrade');
+    await shows(dialog, /Migration failed Job staging-pre failed. Some migrations may have run/);
+  });
+
   test('names a failed migration before the version is changed', async (t) => {
     const conditions = ['Progressing', 'Ready'].map((type) => ({ type, status: 'False', reason: 'MigrationsJobFailed', message: 'Job staging-pre failed.' }));
     const { page, dialog } = await open(t, { objects: [{ ...staging, status: { ...staging.status, phase: 'Failed', conditions } }] });

@@ -313,6 +313,12 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
     expect_run(stage, "why glc/g", 3,
                "cannot follow its spec: The upgrade to 9.11.1 is on hold in stage 2 of 8.", NULL);
     expect_run(stage, "status glc/g", 3, "Job pre failed.", NULL);
+
+    write_status(0, stage, "{'status':{'upgrade':null}}");
+    expect_run(stage, "why glc/g", 3, "has failed: Job pre failed.", NULL);
+    expect_run(stage, "status glc/g", 3, "Job pre failed.", NULL);
+    write_status(0, stage, "{'status':{'failedMigration':null}}");
+    expect_run(stage, "why glc/g", 0, "is waiting: About Suspended.", NULL);
 }
 
 static void a_missing_crd_is_named(void **state)
