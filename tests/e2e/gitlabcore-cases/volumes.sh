@@ -92,6 +92,26 @@ case_a_pvc_that_was_expanded_directly_is_left_alone() {
     expect '' core 'condition("AdditionsKept")'
 }
 
+# Drift repair would recreate the first object before the second is deleted.
+case_the_steps_for_several_changed_selectors_need_one_round() {
+    local labels="version: v{{ .Chart.Version }} }" name step objects=()
+    local pod="spec: {terminationGracePeriodSeconds: 1, containers: [{name: db, image: app}]}"
+    for name in db cache; do
+        objects+=("\"{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: $name}, spec: {replicas: 1, serviceName: $name,
+            selector: {matchLabels: {app: $name, $labels}, template: {metadata: {labels: {app: $name, $labels}, $pod}}}\",")
+    done
+    install_release 9.8.4 "$(extras "${objects[*]} \"{apiVersion: apps/v1, kind: Deployment, metadata: {name: proxy}, spec: {
+        selector: {matchLabels: {app: proxy, $labels}, template: {metadata: {labels: {app: proxy, $labels}, $pod}}}\"")"
+    set_version 9.9.1
+    eventually has_reason Upgradeable CandidateRejected
+    while read -r step; do
+        must in_network bash -c "$step"
+    done < <(printed_steps Upgradeable)
+    eventually is_settled
+    for name in pod/db-0 pod/cache-0; do expect v9.9.1 get "$name" .metadata.labels.version; done
+    expect v9.9.1 get deployment/proxy .spec.selector.matchLabels.version
+}
+
 # The label in its selector differs in each chart version, and a cascading deletion would take its PVCs along.
 case_the_steps_for_a_changed_selector_keep_the_pvcs() {
     local labels="{app: db, version: v{{ .Chart.Version }} }" claims step

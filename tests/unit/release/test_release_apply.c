@@ -297,6 +297,7 @@ static void assert_gives_steps_for_selector(const char *type)
     assert_contains(message_of(type), "changes spec.selector of StatefulSet gitlab-gitaly");
     assert_contains(message_of(type),
                     "`kubectl delete statefulset gitlab-gitaly -n default --cascade=orphan`");
+    assert_contains(message_of(type), "The pods of StatefulSet gitlab-gitaly do not match the new selector");
     assert_contains(message_of(type), "right after that run `kubectl delete pod -n default gitlab-gitaly-0`");
 }
 
@@ -323,6 +324,105 @@ SCENARIO(so_does_an_upgrade_and_a_pod_that_is_in_the_way_is_named)
                     "The orphaned pod gitlab-gitaly-0 does not match its selector");
     delete_object(V1 "/pods/gitlab-gitaly-0");
     await_status("version", "9.9.1");
+}
+
+SCENARIO(an_upgrade_that_renames_a_claim_template_gets_no_deletion)
+{
+    run_volumes();
+    install("9.8.4");
+    chart_replace("9.9.1", "repo-data", "repositories");
+    set_version("9.9.1");
+    await_status("conditions.Upgradeable.reason", "CandidateRejected");
+    assert_contains(message_of("Upgradeable"),
+                    "removes or renames the volume claim template repo-data of StatefulSet gitlab-gitaly");
+    assert_null(strstr(message_of("Upgradeable"), "kubectl delete"));
+}
+
+SCENARIO(nor_do_values_that_rename_one_and_change_the_selector)
+{
+    run_volumes();
+    install("9.9.1");
+    change_gitaly_labels();
+    chart_replace("9.9.1", "repo-data", "repositories");
+    await_status("phase", "Failed");
+    assert_contains(message_of("Available"), "repo-data was removed");
+    assert_null(strstr(message_of("Available"), "kubectl delete"));
+}
+
+SCENARIO(pods_that_match_the_new_selector_are_not_deleted)
+{
+    run_volumes();
+    install("9.8.4");
+    chart_replace("9.9.1", "matchLabels:\n      app: gitaly\n      release: gitlab",
+                  "matchLabels:\n      app: gitaly");
+    set_version("9.9.1");
+    await_status("conditions.Upgradeable.reason", "CandidateRejected");
+    assert_contains(message_of("Upgradeable"),
+                    "`kubectl delete statefulset gitlab-gitaly -n default --cascade=orphan`");
+    assert_null(strstr(message_of("Upgradeable"), "kubectl delete pod"));
+    request("DELETE", GITALY, "application/json", "propagationPolicy: Orphan");
+    await_status("version", "9.9.1");
+}
+
+static void add_redis(const char *version, const char *label, const char *claim)
+{
+    chart_add(
+        version,
+        TEXT("{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: redis}, spec: {replicas: 1, "
+             "serviceName: redis, selector: {matchLabels: {%s}}, template: {metadata: {labels: {%s}}, "
+             "spec: {containers: [{name: redis, image: redis}]}}, volumeClaimTemplates: [{metadata: "
+             "{name: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}",
+             label, label, claim));
+}
+
+static void select_chart_with_two_new_selectors(const char *redis_claim)
+{
+    run_volumes();
+    add_redis("9.8.4", "app: redis", "data");
+    add_redis("9.9.1", "name: redis", redis_claim);
+    install("9.8.4");
+    change_gitaly_labels();
+    set_version("9.9.1");
+    await_status("conditions.Upgradeable.reason", "CandidateRejected");
+}
+
+SCENARIO(several_changed_selectors_get_steps_that_work_in_one_round)
+{
+    select_chart_with_two_new_selectors("data");
+    const char *const steps[] = {
+        "`kubectl patch gitlabcore/gitlab -n default --type merge -p '{\"spec\":{\"suspend\":true}}'`",
+        "`kubectl wait gitlabcore/gitlab -n default --for=jsonpath='{.status.phase}'=Suspended`",
+        "`kubectl delete statefulset gitlab-gitaly -n default --cascade=orphan`",
+        "`kubectl delete statefulset redis -n default --cascade=orphan`",
+        "{\"suspend\":false}",
+        "`kubectl delete pod -n default gitlab-gitaly-0`",
+        "`kubectl delete pod -n default redis-0`"};
+    const char *rest = message_of("Upgradeable");
+    EACH (step, steps, ARRAY_SIZE(steps)) {
+        assert_contains(rest, *step);
+        rest = strstr(rest, *step);
+    }
+    const char *claim = uid_of(V1 "/persistentvolumeclaims/data-redis-0");
+    edit(CORE, "spec: {suspend: true}");
+    await_status("phase", "Suspended");
+    request("DELETE", GITALY, "application/json", "propagationPolicy: Orphan");
+    run_for(60);
+    request("DELETE", APPS "/statefulsets/redis", "application/json", "propagationPolicy: Orphan");
+    run_for(60);
+    edit(CORE, "spec: {suspend: false}");
+    delete_object(V1 "/pods/gitlab-gitaly-0");
+    delete_object(V1 "/pods/redis-0");
+    await_status("version", "9.9.1");
+    assert_int_equal(creations(GITALY), 2);
+    assert_string_equal(uid_of(V1 "/persistentvolumeclaims/data-redis-0"), claim);
+}
+
+SCENARIO(no_deletion_is_advised_while_another_refusal_would_remain)
+{
+    select_chart_with_two_new_selectors("renamed");
+    assert_contains(message_of("Upgradeable"), "the volume claim template data of StatefulSet redis");
+    assert_contains(message_of("Upgradeable"), "spec.selector of StatefulSet gitlab-gitaly");
+    assert_null(strstr(message_of("Upgradeable"), "kubectl delete"));
 }
 
 SCENARIO(other_immutable_changes_of_a_statefulset_are_refused)
@@ -663,6 +763,11 @@ int main(int argc, char **argv)
         release_test(a_resize_stays_open_for_the_next_leader),
         release_test(values_that_change_a_selector_get_steps_that_replace_the_pods),
         release_test(so_does_an_upgrade_and_a_pod_that_is_in_the_way_is_named),
+        release_test(an_upgrade_that_renames_a_claim_template_gets_no_deletion),
+        release_test(nor_do_values_that_rename_one_and_change_the_selector),
+        release_test(pods_that_match_the_new_selector_are_not_deleted),
+        release_test(several_changed_selectors_get_steps_that_work_in_one_round),
+        release_test(no_deletion_is_advised_while_another_refusal_would_remain),
         release_test(other_immutable_changes_of_a_statefulset_are_refused),
         release_test(a_repair_that_fails_while_hooks_run_is_reported),
         release_test(a_changed_job_with_the_keep_policy_is_not_deleted),

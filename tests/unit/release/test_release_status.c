@@ -238,6 +238,17 @@ SCENARIO(an_immutable_edit_does_not_blame_the_values)
     assert_null(refusal_describe_edit(&ref, causes, NULL, true));
 }
 
+/* With whenDeleted: Delete, a cascading deletion would delete the PVCs. */
+SCENARIO(the_deletion_of_a_statefulset_is_advised_only_with_orphaning)
+{
+    const struct kube_ref ref = {KUBE_STATEFULSET, "default", "a"};
+    CLEANUP_JSON cJSON *causes =
+        from_yaml("[{field: spec.serviceName, reason: FieldValueInvalid, immutable: true}]");
+    assert_contains(keep_text(refusal_describe(&ref, causes)), "delete the object with --cascade=orphan");
+    assert_contains(keep_text(refusal_describe_edit(&ref, causes, "it was replaced", true)),
+                    "Delete the object with --cascade=orphan");
+}
+
 static const char *refusal_of(const char *message, const char *name)
 {
     CLEANUP_FREE char *reason = xstrdup("FieldValueInvalid"), *copy = xstrdup(name);
@@ -298,6 +309,7 @@ int main(int argc, char **argv)
         release_test(another_build_of_the_same_version_is_applied),
         release_test(outdated_pods_of_an_on_delete_statefulset_are_named),
         release_test(an_immutable_edit_does_not_blame_the_values),
+        release_test(the_deletion_of_a_statefulset_is_advised_only_with_orphaning),
         release_test(free_text_in_a_refused_field_is_not_repeated),
     };
     if (argc > 1)

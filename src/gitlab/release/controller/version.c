@@ -6,6 +6,8 @@
 #include "gitlab/release/chart/values.h"
 #include "gitlab/release/controller/pass.h"
 #include "gitlab/release/plan/prepare.h"
+#include "gitlab/release/plan/recreation.h"
+#include "gitlab/release/plan/refusal.h"
 #include "gitlab/release/plan/statefulset.h"
 #include "gitlab/release/plan/unstable.h"
 #include "gitlab/release/plan/volumes.h"
@@ -329,16 +331,32 @@ static enum progress try_with_live_sizes(struct pass *pass, const struct release
     enum progress progress = pass_dry_run(pass, same->items[0], NULL, &is_immutable);
     if (!is_immutable)
         return progress == FAILED ? obstacles_explain(pass, same->items[0]) : progress;
-    CLEANUP_FREE char *why = volumes_why_attributes(object, live);
+    CLEANUP_FREE char *why =
+        volumes_why_attributes(object, live) ?: statefulset_describe_lost_claims(tree, live);
     if (why)
         return pass_because(pass, FAILED, "%s", why);
-    CLEANUP_FREE char *fields = recreate_changed_fields(tree, live);
+    CLEANUP_FREE char *changed = recreate_changed_fields(tree, live);
+    const char *fields = *changed ? changed : "spec.volumeClaimTemplates";
     CLEANUP_FREE char *steps = statefulset_recreation_steps(tree, live);
-    return pass_because(pass, FAILED,
-                        "It changes %s of StatefulSet %s, which is immutable. Restore the previous value in "
-                        "spec.chart.values, or %s%s",
-                        *fields ? fields : "spec.volumeClaimTemplates", object->name,
-                        pass->target.is_unattended ? "select this version with Static and " : "", steps);
+    pass_because(pass, FAILED,
+                 "It changes %s of StatefulSet %s, which is immutable. Restore the previous value in "
+                 "spec.chart.values, or %s%s",
+                 fields, object->name,
+                 pass->target.is_unattended ? "select this version with Static and " : "", steps);
+    recreations_add_statefulset(pass->recreations, object, live, fields, pass->why);
+    return FAILED;
+}
+
+static enum progress try_plain_object(struct pass *pass, const struct release_object *object)
+{
+    enum progress progress = obstacles_explain(pass, object);
+    if (progress != FAILED)
+        return progress;
+    const cJSON *causes = NULL;
+    progress = pass_validate(pass, object, &causes);
+    if (refusal_asks_for_deletion(&object->ref, causes))
+        recreations_add(pass->recreations, object, pass->why);
+    return progress;
 }
 
 static enum progress try_object(struct pass *pass, const struct release_object *object)
@@ -352,16 +370,34 @@ static enum progress try_object(struct pass *pass, const struct release_object *
     if (live && object->ref.resource == KUBE_STATEFULSET)
         return try_with_live_sizes(pass, object, live);
     CLEANUP_OBJECT_SET struct object_set *kept = volumes_keep_request(object, live, NULL);
-    return obstacles_explain(pass, kept ? kept->items[0] : object);
+    return try_plain_object(pass, kept ? kept->items[0] : object);
+}
+
+/* A deletion costs an outage, and helps only if no other refusal remains. So it is advised only then. */
+static enum progress report_refusals(struct pass *pass)
+{
+    enum progress progress = pass_collected(pass);
+    if (!pass->recreations->child || progress == WAITING)
+        return progress;
+    CLEANUP_FREE char *text = progress == FAILED ? recreations_describe_postponed(pass->recreations)
+                                                 : recreations_describe(pass->recreations, pass->core);
+    return progress == FAILED ? pass_because(pass, FAILED, "%s %s", pass->why, text)
+                              : pass_because(pass, FAILED, "%s", text);
 }
 
 static enum progress
 try_chart(struct pass *pass, enum progress (*try_one)(struct pass *pass, const struct release_object *object))
 {
     AWAIT(apply_check_served(pass, pass->chart));
-    for (; pass->cursor < pass->chart->count; pass->cursor++)
-        AWAIT(try_one(pass, pass->chart->items[pass->cursor]));
-    return DONE;
+    for (; pass->cursor < pass->chart->count && !pass->waits->child; pass->cursor++) {
+        const struct release_object *object = pass->chart->items[pass->cursor];
+        enum progress progress = try_one(pass, object);
+        if (progress != FAILED)
+            json_remove(pass->recreations, object->key);
+        if (!json_get(pass->recreations, object->key) && !pass_collect(pass, progress))
+            return PENDING;
+    }
+    return report_refusals(pass);
 }
 
 /* The same, from memory while the result is recent. */

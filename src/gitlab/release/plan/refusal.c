@@ -94,11 +94,16 @@ static const char *deletion_option(const struct kube_ref *ref)
     return ref->resource == KUBE_STATEFULSET ? " with --cascade=orphan" : "";
 }
 
+bool refusal_asks_for_deletion(const struct kube_ref *ref, const cJSON *causes)
+{
+    return are_all_immutable(causes) && !policy_keeps(ref->resource, NULL);
+}
+
 char *refusal_describe(const struct kube_ref *ref, const cJSON *causes)
 {
     CLEANUP_FREE char *text = join_complaints(causes);
     bool is_immutable = are_all_immutable(causes);
-    if (is_immutable && !policy_keeps(ref->resource, NULL))
+    if (refusal_asks_for_deletion(ref, causes))
         return xasprintf("Cannot apply %s %s: %s. Restore the previous value in spec.chart.values, or delete "
                          "the object%s to have it recreated.",
                          ref_kind(ref), ref->name, text, deletion_option(ref));

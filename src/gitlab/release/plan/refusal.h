@@ -11,8 +11,10 @@
 cJSON *refusal_causes(const struct kube_answer *answer);
 /* The cause and the remedy. The caller frees it. */
 char *refusal_describe(const struct kube_ref *ref, const cJSON *causes);
-/* The same if an edit of the live object, and not the values, explains an immutable field; otherwise NULL.
- * drift: what happened to the object, or NULL. */
+/* Whether that remedy is to delete the object. */
+bool refusal_asks_for_deletion(const struct kube_ref *ref, const cJSON *causes);
+/* Like refusal_describe() if an edit of the live object, and not the values, explains an immutable field;
+ * otherwise NULL. drift: what happened to the object, or NULL. */
 char *refusal_describe_edit(const struct kube_ref *ref, const cJSON *causes, const char *drift,
                             bool is_same_manifest);
 
