@@ -174,7 +174,8 @@ static void add_row(struct making *making, const struct workload *workload, cons
     bool *is_lent = note ? &making->is_lent[note - making->notes->outages] : NULL;
     if (note && !*is_lent) {
         *is_lent = true;
-        if (note == member->found_outage && down == member->downs)
+        /* A flapping pod can have served since its note began. */
+        if (note == member->found_outage && down == member->downs && !note->is_flapping)
             extend_before_states(&row, note);
     } else {
         row.has_members = true;
