@@ -174,6 +174,8 @@ static void add_row(struct making *making, const struct workload *workload, cons
     bool *is_lent = note ? &making->is_lent[note - making->notes->outages] : NULL;
     if (note && !*is_lent) {
         *is_lent = true;
+        /* If only the states have its end, they judge it too, even before all members are known. */
+        row.has_members |= note->is_open && !down->is_open;
         /* A flapping pod can have served since its note began. */
         if (note == member->found_outage && down == member->downs && !note->is_flapping)
             extend_before_states(&row, note);
