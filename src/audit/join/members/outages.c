@@ -35,7 +35,17 @@ static const struct noted_states *find_member(const struct members *members, con
 
 /* --- linking downs and notes ---------------------------------------------------------------------------- */
 
-/* Gives the outage to each down that overlaps it, unless that has another which begins nearer to it. */
+/* The states do not show who took a pod down, but the note of an update does. Only a StatefulSet's update
+ * deletes the pod, so only there does the down's first state begin with such a deletion. */
+static void mark_as_update(const struct noted_states *member, struct member_down *down, const char *owner)
+{
+    struct noted_state *first = &member->items[down->first - member->items];
+    down->is_asked = true;
+    first->is_update = owner_is_statefulset(owner);
+}
+
+/* Gives the outage to each down that overlaps it, unless that has another which begins nearer to it. This
+ * runs first with the notes, and at the end with the rows. Marking a down a second time changes nothing. */
 static void link_downs(const struct noted_states *member, struct member_down *downs, size_t count,
                        const struct pod_outage *outage)
 {
@@ -46,11 +56,8 @@ static void link_downs(const struct noted_states *member, struct member_down *do
         int64_t apart_us = llabs(down->since_us - outage->down_us);
         if (!down->outage || apart_us < llabs(down->since_us - down->outage->down_us))
             down->outage = outage;
-        /* The states do not show who took a pod down, but the note of an update does. */
-        if (outage->is_update && apart_us < SLACK_US) {
-            down->is_asked = true;
-            member->items[down->first - member->items].is_update = owner_is_statefulset(outage->owner);
-        }
+        if (outage->is_update && apart_us < SLACK_US)
+            mark_as_update(member, down, outage->owner);
     }
 }
 
@@ -156,7 +163,8 @@ static bool is_scale_down(const struct member_down *down)
 static bool needs_row(const struct making *making, const struct noted_states *member,
                       const struct member_down *down)
 {
-    /* A note also knows that a pod had served before, where the states show it as starting. */
+    /* Only the notes of the range were loaded, so a down that has one belongs to the range. A note also knows
+     * that a pod had served before, where the states show it as starting. */
     if (down->outage)
         return down->is_outage || !states_show_outage(member, down->outage);
     if (!down->is_outage || is_scale_down(down))
@@ -164,31 +172,48 @@ static bool needs_row(const struct making *making, const struct noted_states *me
     return record_overlaps(making->range, down->since_us, down->is_open ? 0 : down->until_us);
 }
 
-/* If several downs share a note, its reason and counts are those of the first. All have its operation. */
-static void add_row(struct making *making, const struct workload *workload, const struct noted_states *member,
-                    const struct member_down *down)
+/* The first down of a note has all that the note says, and only its own times. */
+static struct pod_outage first_row_of_note(const struct noted_states *member, const struct member_down *down)
+{
+    const struct pod_outage *note = down->outage;
+    struct pod_outage row = *note;
+    take_times(&row, down);
+    /* If only the states have its end, they judge it too, even before all members are known. */
+    row.has_members |= note->is_open && !down->is_open;
+    bool began_before_states = note == member->found_outage && down == member->downs;
+    /* A flapping pod can have served since its note began. */
+    if (began_before_states && !note->is_flapping)
+        extend_before_states(&row, note);
+    return row;
+}
+
+/* A down without a note, or a later down of one. The note's reason and counts describe only its first down,
+ * so this row takes them from the states. It keeps the note's operation. */
+static struct pod_outage row_from_states(const struct workload *workload, const struct member_down *down)
 {
     const struct pod_outage *note = down->outage;
     struct pod_outage row = note ? *note : row_without_note(down);
     take_times(&row, down);
-    bool *is_lent = note ? &making->is_lent[note - making->notes->outages] : NULL;
-    if (note && !*is_lent) {
-        *is_lent = true;
-        /* If only the states have its end, they judge it too, even before all members are known. */
-        row.has_members |= note->is_open && !down->is_open;
-        /* A flapping pod can have served since its note began. */
-        if (note == member->found_outage && down == member->downs && !note->is_flapping)
-            extend_before_states(&row, note);
-    } else {
-        row.has_members = true;
-        row.is_update = false;
-        take_counts_from_levels(&row, workload);
-        /* The states of a fold were left out, so only a note has their reason. */
-        bool is_fold = down->first->folded_us == down->since_us;
-        if (!note || !is_fold)
-            take_reason_from_states(&row, down);
-    }
+    row.has_members = true;
+    row.is_update = false;
+    take_counts_from_levels(&row, workload);
+    /* The states of a fold were left out of the journal, so only a note has their reason. */
+    bool is_fold = down->first->folded_us == down->since_us;
+    if (!note || !is_fold)
+        take_reason_from_states(&row, down);
+    return row;
+}
+
+static void add_row(struct making *making, const struct workload *workload, const struct noted_states *member,
+                    const struct member_down *down)
+{
+    bool *is_lent = down->outage ? &making->is_lent[down->outage - making->notes->outages] : NULL;
+    bool is_first_of_note = is_lent && !*is_lent;
+    struct pod_outage row =
+        is_first_of_note ? first_row_of_note(member, down) : row_from_states(workload, down);
     APPEND(making->rows, making->count, row);
+    if (is_lent)
+        *is_lent = true;
 }
 
 /* It also unlinks the downs from the notes, which are about to be freed. */
