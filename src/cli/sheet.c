@@ -282,6 +282,22 @@ static char csv_delimiter(const struct sheet *sheet)
     return sheet->look.csv_delimiter ? sheet->look.csv_delimiter : ',';
 }
 
+static bool has_fraction(enum sheet_type type)
+{
+    return type == SHEET_DURATION || type == SHEET_AGE || type == SHEET_DECIMAL;
+}
+
+/* A spreadsheet separates cells by semicolons because its language has a decimal comma. It would read the
+ * point in 8.267128 as a separator of thousands. */
+static void add_with_decimal_comma(struct buf *out, struct sheet *sheet, enum sheet_type type,
+                                   const struct sheet_cell *cell)
+{
+    CLEANUP_BUF struct buf number = BUF_INIT(SIZE_MAX);
+    add_value(&number, sheet, type, cell);
+    for (const char *at = buf_text(&number); *at; at++)
+        buf_add_char(out, *at == '.' ? ',' : *at);
+}
+
 /* Null is an empty cell, and an empty text is "". Numbers are not escaped as text, or a negative one would be
  * taken for a formula and get a leading '. */
 static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, const struct sheet_cell *cell)
@@ -299,6 +315,8 @@ static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, 
         char text[40] = "";
         sheet_format_time(&sheet->look, cell->number, text);
         buf_addf(out, "%.10s %.8s", text, text + strlen("2026-11-30T"));
+    } else if (csv_delimiter(sheet) == ';' && has_fraction(type)) {
+        add_with_decimal_comma(out, sheet, type, cell);
     } else {
         add_value(out, sheet, type, cell);
     }
