@@ -25,6 +25,7 @@ struct audit_journal {
     int64_t recording_us;      /* when the first such term began, or 0 */
     char namespace[64];        /* the only one that they recorded, or "" */
     bool is_implicit;          /* see audit_add_own_journal() */
+    bool is_further;           /* it is read because neosetctl's first journal was named */
     bool is_temporary;         /* --reconstruct has just recorded it */
     int64_t watched_us;        /* of its newest run */
     bool has_stopped;          /* that run ended cleanly */

@@ -12,6 +12,8 @@ int trouble_find(const struct audit *audit, struct whole_operation *operation, s
 
 /* It had a trouble, a failure or a recreation, whatever its outcome. */
 bool operation_is_troubled(const struct whole_operation *operation);
+/* The same, except for a request that the API server refused, which changed nothing. */
+bool operation_troubled_workload(const struct whole_operation *operation);
 /* A scale that adds replicas, and had trouble. */
 bool operation_is_failed_scale_up(const struct whole_operation *operation);
 /* Its end, or the last time at which it is known to have been under way. */

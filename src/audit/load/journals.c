@@ -345,6 +345,8 @@ static void add_further_neosetctl_journals(struct audit *audit, const char *path
         struct audit_journal *added = NULL;
         if (access(further, F_OK) == 0 && add_unless_open(audit, further, &added, &err) < 0)
             audit_say(audit, "%s was not read: %s", further, error_text(err));
+        if (added)
+            added->is_further = true;
     }
 }
 
@@ -471,7 +473,7 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
     struct audit_journal *found = NULL;
     EACH_MUTABLE (journal, audit->journals, audit->count) {
         bool has_this_prefix = prefix > 0 && strncmp(journal->meta->journal_id, rest, prefix) == 0;
-        bool is_meant = has_prefix ? has_this_prefix : !journal->is_implicit;
+        bool is_meant = has_prefix ? has_this_prefix : !journal->is_implicit && !journal->is_further;
         bool is_there = false;
         r = is_meant ? has_id(journal, id, &is_there, err) : 0;
         if (r < 0)

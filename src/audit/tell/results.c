@@ -71,7 +71,8 @@ static char *pvcs_result_text(const struct incidents *incidents, const struct ac
     if (count == 0)
         return NULL;
     return xasprintf("%s%zu of %s %s %s", expanded == count ? "completed: " : "", expanded,
-                     phrase_count(count, "PVC").text, expanded == 1 ? "has" : "have", resize->size);
+                     phrase_count(count, "PVC").text, expanded == 1 || count == 1 ? "has" : "have",
+                     resize->size);
 }
 
 /* --- any action ----------------------------------------------------------------------------------------- */

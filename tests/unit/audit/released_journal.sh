@@ -78,13 +78,16 @@ differing_cells() { # RELEASED_ROWS ROWS DERIVED_COLUMNS
 }
 
 keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
-    local table columns cells
+    local table columns cells derived
     table=$(basename "$1" .csv)
+    derived=${derived_times[$table]:-}
+    # Journals up to 0.8 have no states, so their outages keep the times of their notes.
+    [[ $table != outages || ${version#0.} -ge 9 ]] || derived=
     columns=$(head -1 "$1" | tr , '\n' | wc -l)
     table_of "$1" "$columns" >"$scratch/released.json" && [ -s "$scratch/released.json" ] &&
         "$audit" export "$table" "${@:2}" >"$scratch/now.csv" 2>/dev/null &&
         table_of "$scratch/now.csv" "$columns" >"$scratch/now.json" &&
-        cells=$(differing_cells "$scratch/released.json" "$scratch/now.json" "${derived_times[$table]:-}") &&
+        cells=$(differing_cells "$scratch/released.json" "$scratch/now.json" "$derived") &&
         ! grep . <<<"$cells"
 }
 

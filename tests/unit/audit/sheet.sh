@@ -43,6 +43,10 @@ is_like "a missing directory is an error" "*cannot create none/a.csv*" \
 is "--delimiter separates the same cells" "$(ask 'SELECT * FROM sheet')" \
     "$(sqlite3 :memory: '.mode csv' '.separator ;' '.import german.csv sheet' '.mode list' '.separator |' 'SELECT * FROM sheet')"
 is_like "also in an export" $'"begun"\t"ended"\t*' "$("$audit" export incidents --journal in-place.db --delimiter tab 2>/dev/null | head -n 1)"
+first_duration() { "$audit" export outages --journal in-place.db --delimiter "$1" 2>/dev/null |
+    sqlite3 :memory: '.mode csv' ".separator $1" '.import /dev/stdin outages' '.mode list' 'SELECT duration_s FROM outages LIMIT 1'; }
+is_like "a duration has a decimal point" "[0-9]*.[0-9]*" "$(first_duration ,)"
+is "and beside semicolons a decimal comma" "$(first_duration , | tr . ,)" "$(first_duration ';')"
 is_like "it takes no other text" "*takes ',', ';' or tab*" "$("$audit" export --journal in-place.db --delimiter '"' 2>&1)"
 is_like "and needs CSV" "*applies only to CSV*" "$("$audit" postmortem -A --journal in-place.db --delimiter ';' 2>&1)"
 TZ=JST-9 write --for neo/db --journal in-place.db --local
@@ -98,6 +102,11 @@ own() { "$audit" list -o name "$@" 2>errors; }
 is "neosetctl's first journal brings its others" "$(own --journal neosetctl.db --journal transfers-neosetctl.db)" "$(own --journal own/neosetctl.db)"
 check "and names one that cannot be read" grep -q 'neosetctl-2.db was not read' errors
 is "one that is named too is read once" "$(own --journal own/neosetctl.db)" "$(own --journal own/neosetctl.db --journal own/neosetctl-3.db)"
+cp neosetctl.db own/plain.db
+both_have=$(comm -12 <(own --journal own/plain.db | sort) <(own --journal transfers-neosetctl.db | sort) | head -n 1)
+is "an ID without a journal means the one that was named" "$("$audit" show "$both_have" -o json --journal own/plain.db | jq -c '[.. | .begun? | strings]')" \
+    "$("$audit" show "$both_have" -o json --journal own/neosetctl.db 2>/dev/null | jq -c '[.. | .begun? | strings]')"
+is_like "such an ID exists" "[0-9]*" "$both_have"
 check "a backup is of the first alone" "$audit" backup own-copy.db --journal own/neosetctl.db
 
 events() { ask "SELECT what_happened || where_the_time_went FROM sheet WHERE kind = 'event' AND what_happened || where_the_time_went LIKE '%eviction%'"; }

@@ -2413,6 +2413,30 @@ static void an_outage_with_two_failures_has_both_and_the_memory_limit(void **sta
         "container db exited with code 1\"", "\"Incident: ");
 }
 
+static void a_long_cell_keeps_more_than_its_label(void **state)
+{
+#define EXITED(status)                                                                                       \
+    "'uid':'a','node':'n','revision':'db:1','containers':[{'name':'postgresql-with-a-name-that-is-rather-"   \
+    "long',"                                                                                                 \
+    "'image':'db:1'," status "}]"
+    serve_one_pod(*state);
+    observe(*state, "member",
+            EXITED("'exit':{'code':137,'reason':'OOMKilled','memory_limit':'512Mi','finished_us':@0}"), 5);
+    observe(*state, "member", EXITED("'restarts':1,'exit':{'code':1,'finished_us':@0}"), 5);
+    observe(*state, "member", EXITED("'restarts':2") READY, 60);
+    EXPECT(sheet(*state, whole_set), "\"several failures in one outage: container postgresql");
+}
+
+/* The journal that had the first rollout of db:2 is lost. */
+static void a_return_to_a_revision_that_never_served_is_deployed_again(void **state)
+{
+    serve_one_pod(*state);
+    edit_with(*state, "rollout", "{'undo':true,'from':'db:1','to':'db:2','revision':'db:2','actor':'helm'}");
+    observe(*state, "member", RUNS("a", "db:2", ",'exit':{'code':1,'finished_us':@0}"), 60);
+    EXPECT(sheet(*state, whole_set), "deployed again", "!rolled back");
+    EXPECT(markdown(*state, whole_set), "deployed again", "!rolled back");
+}
+
 static void an_undo_without_a_rollout_says_how_it_ended(void **state)
 {
     edit_with(*state, "undo", "{'undo':true,'changes':[" IMAGE_FIELD("db", "db:2", "db:1") "]}");
@@ -2427,7 +2451,7 @@ static void a_resize_says_how_many_pvcs_have_its_size(void **state)
     edit_with(*state, "edit",
               "{'changes':[{'path':'spec.volumeClaimTemplates[data].spec.resources.requests.storage',"
               "'from':'1Gi','to':'2Gi'}]}");
-    EXPECT(sheet(*state, whole_set), ",\"0 of 1 PVC have 2Gi\"");
+    EXPECT(sheet(*state, whole_set), ",\"0 of 1 PVC has 2Gi\"");
 }
 
 /* A user's request through neosetctl or Bridge, which fails at its last write. */
@@ -2452,7 +2476,8 @@ static void a_refused_request_is_only_a_row_of_the_chronology(void **state)
     fail_request(*state, false);
     EXPECT(sheet(*state, whole_set), "No incident", "!Incident:", "!refused", "!may not");
     EXPECT(
-        markdown(*state, whole_set), "!had a problem", "!ended in failure",
+        markdown(*state, whole_set), "!had a problem", "!ended in failure", "!had trouble",
+        "0 with recorded trouble",
         "The API server refused a request for NeoSet db (1 → 2), so nothing changed. you may not patch it");
 }
 
@@ -2775,6 +2800,8 @@ int main(void)
         TEST(the_rest_of_a_long_cell_follows_the_seconds),
         TEST(the_update_of_a_second_container_names_it),
         TEST(an_outage_with_two_failures_has_both_and_the_memory_limit),
+        TEST(a_long_cell_keeps_more_than_its_label),
+        TEST(a_return_to_a_revision_that_never_served_is_deployed_again),
         TEST(an_undo_without_a_rollout_says_how_it_ended),
         TEST(a_resize_says_how_many_pvcs_have_its_size),
         TEST(a_refused_request_is_only_a_row_of_the_chronology),

@@ -157,7 +157,8 @@ static void say_troubled_operations(struct answer *answer, const struct review *
 {
     for (size_t i = review->operation_count, shown = 0; i-- > 0 && shown < EVENTS_SHOWN;) {
         const struct whole_operation *operation = &review->operations[i];
-        if (!operation_is_troubled(operation) || !operation->reason || operation_is_pod_repair(operation))
+        if (!operation_troubled_workload(operation) || !operation->reason ||
+            operation_is_pod_repair(operation))
             continue;
         shown++;
         answer_say(answer, "The %s of %s at %s had trouble: %.*s", phrase_noun(operation),

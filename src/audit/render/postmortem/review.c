@@ -29,7 +29,7 @@ static bool is_routine_drain(const struct whole_operation *event)
 static enum severity severity_class(const struct whole_operation *event)
 {
     const char *kind = event->record.kind;
-    if (operation_is_troubled(event) && !is_routine_drain(event))
+    if (operation_troubled_workload(event) && !is_routine_drain(event))
         return operation_is_rollback(event) ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
     if (operation_is_removal(event))
         return SEVERITY_NOTABLE;

@@ -69,7 +69,9 @@ static char *cut_to_fit(const char *text, const char **ret_rest)
         char *last = NULL;
         for (char *found = strstr(kept, *separator); found; found = strstr(found + 1, *separator))
             last = found;
-        if (last && last != kept) {
+        /* An early colon ends a label, such as "Incident: ", which says too little by itself. */
+        bool ends_label = last && str_equal(*separator, ": ") && last - kept < WHAT_BYTES / 2;
+        if (last && last != kept && !ends_label) {
             *last = '\0';
             *ret_rest = text + strlen(kept) + strlen(*separator);
             return kept;
