@@ -102,6 +102,10 @@ static bool is_rollback(const struct incidents *incidents, const struct action *
     const struct action *restored = rollbacks_find_restored(incidents, undo);
     if (!restored)
         return !has_states(incidents, undo) || is_known_to_have_served(incidents, undo);
+    /* A recorder that starts with an empty journal finds a StatefulSet's earlier releases in its
+     * ControllerRevisions. No state shows how they ran, but the revisions show which were taken back. */
+    if (restored->is_found && restored->is_rolled_back && has_states(incidents, undo))
+        return false;
     if (!has_states(incidents, restored))
         return older_release_had_worked(restored);
     if (restored->is_rolled_back)
