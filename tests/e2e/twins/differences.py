@@ -90,7 +90,7 @@ def retention_policy_applies_at_once(comparison, finding):
 
 SCALE_DOWN = "A scale-down under `OrderedReady` waits only for the pods that stay."
 NEW_POD = "During a rollout, a new pod starts on the current revision."
-FIX = "A fix updates failing pods where a StatefulSet is stuck, and without a prefetch."
+FIX = "A new template reaches a failing pod at once, without waiting for its image to be pulled first."
 ANNOTATION = "Under `InPlace`, a changed annotation restarts nothing."
 BROKEN_POD = "Under `Parallel`, one broken pod holds the update of healthy ones."
 RETENTION = "A changed `whenDeleted` applies at once, also while a pod is not Ready."
@@ -101,8 +101,9 @@ GONE_FROM = {BROKEN_POD: 37}
 DIFFERENCES = {
     NEW_POD: new_pod_starts_on_current_revision,
     FIX: fix_reaches_failing_pods,
-    "A rollback updates all crashing pods at once, also if they only lack a dependency.": None,
-    "While a rollback hangs, a lost pod returns on the rollback's revision, until the rollback's deadline.": None,
+    "A rollback updates all crashing pods at once, even if the cause of the crashes is not the release.": None,
+    "If a pod is lost while a rollback is stuck, it returns on the revision that you are going back to, "
+    "until the rollback misses its deadline.": None,
     "Under `OrderedReady`, a new template stops a pod that has been starting for `readinessTimeoutSeconds`, "
     "unless a startup probe is running.": None,
     BROKEN_POD: broken_pod_holds_healthy_ones,
@@ -113,7 +114,7 @@ DIFFERENCES = {
     "`type: Recreate` replaces the pods one by one.": None,
     ANNOTATION: annotation_restarts_nothing,
     "An updated pod that misses its deadline may be recreated, up to three times.": None,
-    "A repair needs neoset's controller and a writable journal.": None,
+    "A lost pod is replaced only while neoset's controller runs and can write its journal.": None,
     "A pod whose PVC is terminating is not recreated.": None,
     "Labels that an application sets on its pod outlive an update in place.": None,
     "An update in place restarts only the changed containers.": None,

@@ -351,9 +351,10 @@ static void another_cluster_leaves_a_resize_open(void **state)
     write_manifest(other, 1, "3Gi", THREE);
     expect_resize(other, "converge", IN_TIME, 0, "converged", NULL);
     const char *report = audit(stage, "postmortem --for sts/db -o markdown");
-    assert_non_null(strstr(report, "in another cluster are left out"));
+    /* The other cluster's first resize is in the second journal. This cluster's only one is left out. */
+    assert_non_null(strstr(report, "in another cluster are left out (1)"));
     assert_non_null(strstr(report, "3Gi"));
-    assert_null(strstr(report, "1Gi"));
+    assert_non_null(strstr(report, " 2 operations, "));
     stop_other(other);
 }
 

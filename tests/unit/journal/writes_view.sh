@@ -26,6 +26,8 @@ disagreements() { # JOURNAL
         | select((.[0] | facts) == (.[1] | facts) and near(.[0].before_at; .[1].begun) and near(.[0].after_at; .[1].ended) | not)' 2>&1
 }
 
+# Under its usual name, neosetctl's first journal would bring the others into the export.
+for journal in "$scratch"/*/neosetctl.db; do mv "$journal" "${journal%.db}-first.db"; done
 for journal in "$scratch"/*/*.db; do
     is "the writes of ${journal#"$scratch"/}" '' "$(disagreements "$journal" | head -n 1)"
 done
