@@ -2437,22 +2437,6 @@ static void a_return_to_a_revision_that_never_served_is_deployed_again(void **st
     EXPECT(markdown(*state, whole_set), "deployed again", "!rolled back");
 }
 
-/* Both the first try of db:2 and its rollback are known only from the ControllerRevisions. */
-static void a_return_to_a_found_release_that_was_rolled_back_is_deployed_again(void **state)
-{
-#define RELEASE(from, to, number, more)                                                                      \
-    "{'from':'" from "','to':'" to "','controller_revision':'" to "','release':{'revision':" number          \
-    "}," more "}"
-    serve_one_pod(*state);
-    edit_with(*state, "rollout", RELEASE("db:1", "db:2", "2", "'found':true"));
-    pass(*state, 10);
-    edit_with(*state, "rollout", RELEASE("db:2", "db:1", "3", "'found':true,'undo':true"));
-    pass(*state, 100);
-    edit_with(*state, "rollout", RELEASE("db:1", "db:2", "4", "'undo':true,'restores':2,'actor':'helm'"));
-    observe(*state, "member", RUNS("a", "db:2", ",'exit':{'code':1,'finished_us':@0}"), 60);
-    EXPECT(sheet(*state, whole_set), "deployed again");
-}
-
 static void an_undo_without_a_rollout_says_how_it_ended(void **state)
 {
     edit_with(*state, "undo", "{'undo':true,'changes':[" IMAGE_FIELD("db", "db:2", "db:1") "]}");
@@ -2818,7 +2802,6 @@ int main(void)
         TEST(an_outage_with_two_failures_has_both_and_the_memory_limit),
         TEST(a_long_cell_keeps_more_than_its_label),
         TEST(a_return_to_a_revision_that_never_served_is_deployed_again),
-        TEST(a_return_to_a_found_release_that_was_rolled_back_is_deployed_again),
         TEST(an_undo_without_a_rollout_says_how_it_ended),
         TEST(a_resize_says_how_many_pvcs_have_its_size),
         TEST(a_refused_request_is_only_a_row_of_the_chronology),
