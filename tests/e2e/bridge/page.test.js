@@ -256,7 +256,8 @@ describe('the page', () => {
   test('greys the tiles if only the watch of pods is lost', async (t) => {
     const { scene, page, notice } = await open(t, { objects: [set] });
     await page.click('#sets-tab');
-    const greyness = () => page.locator('.summary .pods').evaluate((tiles) => getComputedStyle(tiles).filter);
+    // In one step, because a redraw between finding the tiles and reading their style would detach them.
+    const greyness = () => page.evaluate(() => getComputedStyle(document.querySelector('.summary .pods')).filter);
     const { apiVersion, kind, metadata: { name, uid } } = await scene.call('GET', pathOf(set));
     const ownerReferences = [{ apiVersion, kind, name, uid, controller: true }];
     const metadata = { name: 'my-db-0', labels: { app: 'db', 'controller-revision-hash': 'a' }, ownerReferences };

@@ -1,4 +1,7 @@
 # The phase Completed describes the last rollout. `neosetctl status` does not show it for a NeoSet that lacks a pod since.
+# A controller that dies at every attempt of a write never learns that it is refused: the attempt before may still land.
+needs one-life
+
 says() { matches "$2" "$(neosetctl "$1" db 2>&1 | tr -s ' \n' ' ')"; }
 
 Given a pod whose rollout has completed, and a quota of one pod
