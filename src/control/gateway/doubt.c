@@ -159,6 +159,16 @@ static bool assumes_one_leader(const struct flight *flight, enum step_verdict ve
     return verdict != STEP_APPLIED || resolve(flight, "no-such-key", object) == STEP_APPLIED;
 }
 
+/* The journal has no body of a patch. If the patch has a time in it, the next process cannot build the same
+ * bytes, and so blocks the step in order to send a new one. A policy that rejects the patch also rejects the
+ * block, and the step would stay in doubt for ever. But it is over once its horizon has passed in vain. */
+static bool has_expired_unblocked(const struct flight *flight, const cJSON *object)
+{
+    if (!flight->lacks_its_bytes || flight->blocks_refused == 0)
+        return false;
+    return !flight->unanswered && is_unmoved(flight, object);
+}
+
 static void take_verdict(struct flight *flight, const cJSON *object)
 {
     bool leads = gateway_may_write(flight->gateway);
@@ -188,6 +198,8 @@ static void take_verdict(struct flight *flight, const cJSON *object)
         flight_close(flight, JOURNAL_REJECTED, flight->last_http, NULL, flight->last_summary);
         return;
     }
+    if (verdict == STEP_OPEN && has_expired_unblocked(flight, object))
+        verdict = STEP_ABSENT;
     if (verdict == STEP_OPEN) {
         /* Read the flag first. flight_set_open() notifies the reconciler, which may give the step up at once,
          * and that request must wait for a GET of its own. */

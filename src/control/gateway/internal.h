@@ -93,6 +93,7 @@ struct flight {
     bool undecided;              /* gateway_recover waits for its first verdict */
     bool parked;                 /* cannot be resolved for now; may need `neosetctl settle` */
     unsigned reads_failed;       /* in a row */
+    bool lacks_its_bytes;        /* it is still wanted after a restart, but its body cannot be rebuilt */
     unsigned blocks_refused;     /* in a row */
     int64_t block_after_boot_us; /* no block is sent before this time */
     bool delays_service;         /* it delays a write that would return its pod to service */
